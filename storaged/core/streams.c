@@ -1,4 +1,6 @@
-/* A leaky bucket for each connection, and a list of the streams.
+/*
+ * Finds the connections that read at a high rate ("streams"), with a leaky
+ * bucket for each connection, and keeps them in a list by age.
  */
 #include "storaged/core/streams.h"
 
@@ -17,8 +19,10 @@
 #define SAMPLE_MIN_BYTES (4 * MIB)
 #define SAMPLE_MAX_BYTES (64 * MIB)
 #define SAMPLE_PAUSE_NS	 NS_PER_SEC
-/* A writer moves to a follower only if the log's traffic is at least this share
- * of its own. */
+/*
+ * A writing client is moved from the leader to a follower only if the log's
+ * traffic is at least this many thousandths of the client's traffic.
+ */
 #define LOG_PERMILLE 5
 
 void streams_remove(struct streams *streams, struct stream *stream)
@@ -58,8 +62,11 @@ uint32_t streams_count(struct streams *streams, int64_t now_ns)
 	return count;
 }
 
-/* Count the older streams that compete with this one. Those that have not read
- * since it began are left out, unless data waits for them. */
+/*
+ * Counts the older connections that read at a high rate and so compete with
+ * this one. Those that have not read since this one began are left out, unless
+ * data still waits to be sent to them.
+ */
 static uint32_t count_older(struct streams *streams,
 			    const struct stream *stream, int64_t now_ns)
 {

@@ -1,14 +1,17 @@
-/* Counts the remote clients that compete for this node's link (rule F45).
+/*
+ * Counts the remote clients that compete for this node's network link, so that
+ * they can spread over the nodes (rule F45).
  *
- * A connection becomes a stream when its reads are 256 KiB ahead of a rate of 2
- * MiB/s. It ends at most half a second after its last such read, unless data
- * still waits for it. Each stream is told how many older ones there are, and
- * client/lib/core/balance.h acts on that.
+ * A connection becomes a "stream" when its reads are 256 KiB ahead of a rate of
+ * 2 MiB/s. It stops being one at most half a second after its last such read,
+ * unless data still waits for it. Each stream is told how many older ones there
+ * are, and client/lib/core/balance.h acts on that.
  *
- * At the leader, a writer competes with the log. It is sent to a follower once
- * the cascade has shown that the followers keep up with it (F46).
+ * At the leader, a client that writes competes with the log for the link. That
+ * client is sent to a follower once the followers have shown that they pass its
+ * data on fast enough (F46).
  *
- * Times are of the raw clock.
+ * Times are of CLOCK_MONOTONIC_RAW.
  */
 #ifndef RAFTFS_STORAGED_CORE_STREAMS_H
 #define RAFTFS_STORAGED_CORE_STREAMS_H
@@ -19,13 +22,17 @@
 /* Counters of a node, which only grow. */
 struct streams_totals {
 	uint64_t log_bytes;
-	/* Bytes that all nodes of a cascade have stored. */
+	/*
+	 * Bytes of chunks that were passed from node to node (a cascade), and
+	 * that all those nodes have stored.
+	 */
 	uint64_t cascaded_bytes;
 };
 
-/* One for each connection. Zero at first. */
+/* The traffic of one client connection. All zero at first. */
 struct stream {
-	struct stream *prev, *next; /* prev is NULL while it is no stream */
+	/* Links in the list of fast readers; prev is NULL while not listed. */
+	struct stream *prev, *next;
 	int64_t since_ns;
 	int64_t until_ns;
 	int64_t read_ns;
@@ -44,8 +51,11 @@ struct streams {
 	bool (*has_backlog)(const struct stream *stream);
 };
 
-/* Call it when the node answers a read. Returns true if the node must first
- * tell the client stream->older_count. */
+/*
+ * Call it when the node answers a read. Returns true if the node must first
+ * tell the client stream->older_count: how many other clients have been reading
+ * at a high rate for longer.
+ */
 bool streams_read(struct streams *streams, struct stream *stream,
 		  uint32_t bytes, int64_t now_ns);
 
@@ -57,8 +67,11 @@ bool streams_write(struct stream *stream, uint32_t bytes,
 
 uint32_t streams_count(struct streams *streams, int64_t now_ns);
 
-/* Makes the connection a stream if there are fewer than `below`. So of two
- * clients that have seen the same free place, only one gets it. */
+/*
+ * Counts the connection as a fast reader (stream) if this node has fewer than
+ * `below` of them; otherwise returns false. So if two clients want to move to
+ * the same lightly loaded node, only one succeeds.
+ */
 bool streams_claim(struct streams *streams, struct stream *stream,
 		   uint32_t below, int64_t now_ns);
 

@@ -1,8 +1,10 @@
-/* Takes the chunks that peers send (peer/put_lane.h), and stores them.
+/*
+ * Receives the chunks that peers send (peer/put_lane.h), and stores them.
  *
- * Each slice goes on to the next node of its cascade at once, even if this disk
- * is slow or full. The answers of the later nodes return the same way, each
- * with its own hash (STORAGE.md F43).
+ * A chunk arrives in slices, and may have to be passed on along a route of
+ * nodes (a "cascade"). Each slice goes on to the next node at once, even if
+ * this disk is slow or full. The answers of the later nodes return along the
+ * same route, each with the hash of that node's copy (STORAGE.md F43).
  */
 #ifndef RAFTFS_STORAGED_DATA_ARRIVALS_H
 #define RAFTFS_STORAGED_DATA_ARRIVALS_H
@@ -29,7 +31,10 @@ struct arrivals *arrivals_new(const struct arrivals_deps *deps);
  * NULL. */
 void arrivals_free(struct arrivals *arrivals);
 
-/* The message is from frame_unpack(), and borrowed for the call. */
+/*
+ * Handles one slice of a chunk from a peer. `slice` must come from
+ * frame_unpack(), and is borrowed for the call.
+ */
 void arrivals_take(struct arrivals *arrivals, struct inbound *in,
 		   const DistributedFs__ChunkPut *slice);
 

@@ -1,15 +1,17 @@
-/* Fetches chunks that the state names and this disk lacks, a few at a time.
+/*
+ * Fetches chunks that files use but this node's disk lacks, a few at a time.
  *
- * Missing chunks are found in three ways: in the bad-chunk list, in entries
- * that were just applied, and by a walk over the unproven ids. The chunks of
- * new entries mostly arrive by themselves, so they are checked a little later.
- * The node's role says which chunks it needs: a witness none, a keep-all node
- * all, and others those that may not be evicted (catalog.h).
+ * Missing chunks are found in three ways: in the list of bad chunks, in log
+ * entries that were just applied, and by a walk over the "unproven" chunk ids.
+ * The chunks of new entries mostly arrive by themselves, so they are checked a
+ * little later. The node's role says which chunks it needs. A witness needs
+ * none, a keep-all node all, and other nodes those that may not be evicted
+ * (catalog.h).
  *
- * An id is unproven until its chunk was seen here with the state's hash
- * (copy_check.h), or no entry can name it any more. The note of the packs
- * stores those ids (STORAGE.md D15). So the walk after a start or a restored
- * base covers only what the node has missed.
+ * An id is unproven until its chunk was seen here with the right hash
+ * (copy_check.h), or until no log entry can use the id any more. The unproven
+ * ids are saved on disk, in the note file of the packs (STORAGE.md D15). So the
+ * walk after a start or a restored state covers only what the node has missed.
  */
 #ifndef RAFTFS_STORAGED_DATA_BACKFILL_H
 #define RAFTFS_STORAGED_DATA_BACKFILL_H
@@ -44,35 +46,50 @@ struct backfill_deps {
 struct backfill *backfill_new(const struct backfill_deps *deps);
 void backfill_free(struct backfill *backfill);
 
-/* The handler for state_events.named. */
+/*
+ * Reports that an applied log entry uses this chunk, so that the chunk is
+ * fetched if it does not arrive. The handler for state_events.named.
+ */
 void backfill_named(struct backfill *backfill,
 		    const struct command_piece *piece);
 
-/* Makes all ids unproven again. */
+/*
+ * Forgets which chunks are known to be on this disk, so that the next walk
+ * checks them all.
+ */
 void backfill_doubt_all(struct backfill *backfill);
 
 /* Returns the number of chunks that walks have checked since the start. */
 uint64_t backfill_walked_count(const struct backfill *backfill);
 
-/* Call it when the state has caught up. It begins a walk over the unproven
- * ids. */
+/*
+ * Call it when this node has caught up with the log. It begins a walk over the
+ * chunk ids that are not known to be on this disk.
+ */
 void backfill_walk(struct backfill *backfill);
 
-/* Call it when the state was replaced. The chunks in `changed` are unproven
- * until the next walk. */
+/*
+ * Call it when this node's database was replaced. The chunks in `changed` are
+ * not trusted to be on this disk until the next walk has checked them.
+ */
 void backfill_restart(struct backfill *backfill,
 		      const struct id_spans *changed);
 
-/* Returns true if a walk since the start or the last backfill_restart() has
- * ended with all data that still exists. A chunk counts as lost when enough
- * nodes were asked and none has it. raftd promotes a learner (LocalFilling)
- * only if this is true and, in addition, no member can have a chunk of the
- * bad-chunk list. */
+/*
+ * Returns true if this disk has all data that still exists anywhere, according
+ * to a complete walk since the start or the last backfill_restart(). A chunk
+ * counts as lost when enough nodes were asked and none has it. raftd promotes a
+ * learner (LocalFilling) only if this is true, and if no member can have a
+ * chunk that is on this node's list of bad chunks.
+ */
 bool backfill_is_whole(const struct backfill *backfill);
 
-/* Returns the number of the last walk if that walk found every chunk on this
- * disk, and 0 otherwise. The walk must have begun with no eviction under way,
- * in the object store's mode RETURNING that was set at mode_index. */
+/*
+ * Used while data is brought back from the object store (mode RETURNING, set at
+ * the log index mode_index). Returns the number of the last walk if that walk
+ * found every chunk on this disk, and 0 otherwise. The walk must have begun in
+ * that mode, with no eviction under way.
+ */
 uint64_t backfill_found_all(const struct backfill *backfill,
 			    uint64_t mode_index);
 
@@ -80,9 +97,12 @@ uint64_t backfill_found_all(const struct backfill *backfill,
  * changed. */
 void backfill_wake(struct backfill *backfill);
 
-/* Put the chunks that are still expected into the bad-chunk list, and try all
- * of the bad-chunk list again. backfill_is_working() is true until each was
- * tried, and the results are durable. */
+/*
+ * Stops waiting for chunks that should arrive by themselves: adds them to the
+ * list of bad chunks, and tries to fetch that whole list again.
+ * backfill_is_working() is true until each chunk was tried, and the results are
+ * durable.
+ */
 void backfill_settle(struct backfill *backfill);
 bool backfill_is_working(const struct backfill *backfill);
 
@@ -106,8 +126,11 @@ bool backfill_lacks_only_lost(const struct backfill *backfill);
 /* Returns false if there is no sign that a chunk is missing. */
 bool backfill_has_work(const struct backfill *backfill);
 
-/* Returns true if this chunk, which is in use, has no sound copy here, although
- * it has had time to arrive by itself. The call may move the cursor of `kv`. */
+/*
+ * Returns true if this chunk, which is in use, has no intact copy here,
+ * although it has had time to arrive from its writer. The call may move the
+ * cursor of `kv`.
+ */
 bool backfill_lacks(const struct backfill *backfill, struct kv *kv,
 		    uint64_t chunk);
 

@@ -1,14 +1,16 @@
-/* The local copies of chunks that are in the object store, and the space on
- * this disk (core/objects/room.h has its rules).
+/*
+ * Manages the space on this disk, and evicts local copies of chunks that are in
+ * the object store. core/objects/room.h has the rules.
  *
- * Copies are evicted in the order of their last use, and only if the catalog
- * allows it and some node has just read the chunk back from its object
- * (STORAGE.md E4b). The list of copies is in memory. With the object store off,
- * or on a keep-all node, nothing is listed or evicted.
+ * Copies are evicted in the order of their last use. The catalog of objects
+ * must allow it, and some node must have just read the chunk back from its
+ * object (STORAGE.md E4b). The list of copies is in memory. With the object
+ * store off, or on a node with the role keep-all, nothing is listed or evicted.
  *
- * A witness lists its disk every few seconds, and evicts all that the data
- * nodes confirm (read_back.h). Only its other chunks need the object store to
- * be evicted.
+ * A witness is a node that keeps only the data that a data node lacks. It lists
+ * its disk every few seconds, and evicts all chunks that the data nodes confirm
+ * having (read_back.h). It can evict its other chunks only through the object
+ * store.
  */
 #ifndef RAFTFS_STORAGED_DATA_CACHE_H
 #define RAFTFS_STORAGED_DATA_CACHE_H
@@ -32,32 +34,51 @@ struct cache *cache_new(const struct cache_deps *deps);
 /* Call it after the workers have ended. It accepts NULL. */
 void cache_free(struct cache *cache);
 
-/* Returns the module that answers peers' questions for evidence. It lasts as
- * long as the cache. */
+/*
+ * Returns the module that tells peers whether a chunk was verified in the
+ * object store, so that they may evict it. It lasts as long as the cache.
+ */
 struct evidence *cache_evidence(const struct cache *cache);
 
 /* Call it once a second. */
 void cache_tick(struct cache *cache);
-/* Call it when the state has caught up. It lists the copies on this disk
- * again. */
+/*
+ * Call it when this node has caught up with the log. It lists the copies on
+ * this disk again.
+ */
 void cache_caught_up(struct cache *cache);
-/* Allows or forbids a witness to evict. Allow it only when the role is durable,
- * so that the node knows after a crash that it has been a witness (N5). */
+/*
+ * Allows or forbids a witness node to delete its copies of chunks. Allow it
+ * only when the role is on disk, so that the node knows after a crash that it
+ * has been a witness (N5).
+ */
 void cache_allow_dropping(struct cache *cache, bool is_allowed);
-/* Reports that a chunk was written to this disk. This call reads the state. */
+/*
+ * Reports that a chunk was written to this disk. This call reads the state
+ * database.
+ */
 void cache_kept(struct cache *cache, uint64_t chunk);
 
-/* The calls below do not read the state, and may be made during a read. */
+/*
+ * The calls below do not read the state database, so they may be made during
+ * another read of it.
+ */
 
 void cache_used(struct cache *cache, uint64_t chunk);
 /* Reports, after cache_kept(), that the copy came from this object with the
  * right hash. */
 void cache_downloaded(struct cache *cache, uint64_t chunk, uint64_t object);
-/* The handler for state_events.freed. chunk_gc.h deletes the copy. */
+/*
+ * Reports that no file uses the chunk any more; the handler for
+ * state_events.freed. The copy is deleted by chunk_gc.h, not here.
+ */
 void cache_freed(struct cache *cache, uint64_t chunk);
 
-/* Returns false if the object store is off and this node is not a witness, so
- * that a read rarely needs another host. The result may be a second old. */
+/*
+ * Returns true if this node may evict copies, because the object store is on or
+ * the node is a witness. Otherwise a read rarely needs another host. The result
+ * may be a second old.
+ */
 bool cache_is_in_use(const struct cache *cache);
 uint64_t cache_bytes(const struct cache *cache);
 
@@ -76,19 +97,27 @@ bool cache_is_evicting(const struct cache *cache);
 /* Decides whether `bytes` of a writer's data may go to this disk now. With 0
  * bytes, the call only asks and takes no room. */
 enum room_answer cache_admit(struct cache *cache, uint64_t bytes);
-/* Call it after ROOM_NO. Returns true if there is still room for data that
- * write(2) has already accepted in a mount. Such data may use a part of the
- * reserve (D21). */
+/*
+ * Call it after cache_admit() has answered ROOM_NO. Returns true if there is
+ * still room for data for which write(2) has already returned in a mount. Such
+ * data may use a part of the disk's reserved space (D21).
+ */
 bool cache_admits_accepted(struct cache *cache);
 bool cache_slows_writers(const struct cache *cache);
-/* Returns true if an object is being uploaded or read back, and will make
- * room. */
+/*
+ * Returns true if an object is being uploaded to the object store or verified
+ * there, after which copies can be evicted to make room.
+ */
 bool cache_awaits_upload(const struct cache *cache);
-/* Returns true if a writer's data may travel in the log. Data in the log cannot
- * wait for room, and takes space twice. */
+/*
+ * Returns true if there is enough room for a writer's data to travel inside log
+ * entries. Such data cannot wait for room, and takes space twice.
+ */
 bool cache_admits_logged(struct cache *cache);
-/* Returns true if a fetched chunk may go to this disk. With the object store
- * off, this is true unless the disk is out. */
+/*
+ * Returns true if a fetched chunk may go to this disk. With the object store
+ * off, this is true unless the disk is out of service.
+ */
 bool cache_has_room(struct cache *cache);
 
 #endif

@@ -20,34 +20,43 @@
 
 struct chunk_disk;
 
-/* Call it before packs_open(), because it may mark all ids in the packs' note
- * as unproven. A bad or missing chunk_dir is not an error. The caller closes
- * *chunks, after chunk_disk_close(). Blocks. Errors: IO and NOSPC, which
- * concern data_dir; NOMEM. */
+/*
+ * Opens the chunk files. Call it before packs_open(), because it may record on
+ * disk that all chunks must be checked again. A bad or missing chunk_dir is not
+ * an error. The caller closes *chunks, after chunk_disk_close(). Blocks.
+ * Errors: IO and NOSPC, which concern data_dir; NOMEM.
+ */
 RFS_MUST_USE enum rfs_err chunk_disk_open(const struct config *config,
 					  struct chunk_disk **disk,
 					  struct chunks **chunks);
 
-/* No probe may be under way. `disk` may be NULL. */
+/*
+ * No test of the disk by chunk_disk_tick() may be under way. `disk` may be
+ * NULL.
+ */
 void chunk_disk_close(struct chunk_disk *disk);
 
-/* Call it once a second. It probes the disk on a worker of state_pool, and
- * keeps the disk among state_disks() while it is in use. After a hang,
- * state_pool also does the work of chunk_pool, whose threads may all wait for
- * the disk. */
+/*
+ * Call it once a second. It tests the disk of chunk_dir on a worker of
+ * state_pool, and lists that disk in state_disks() while it is in use. After
+ * the disk has hung, state_pool also does the work of chunk_pool, whose threads
+ * may all be stuck on the disk.
+ */
 void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
 		     struct work_pool *state_pool, struct state *state);
 
 /* Test the disk by a write within seconds, even if it is idle. */
 void chunk_disk_doubt(struct chunk_disk *disk);
 
-/* Call it when a copy is bad, which may mean that the whole disk is failing.
- * The next tick tests the disk by a write. The disk is suspected until that
- * write has succeeded, or the disk is out. */
+/*
+ * Call it when a chunk's copy is damaged, which may mean that the whole disk is
+ * failing. The next tick tests the disk by a write. The disk is suspected until
+ * that write has succeeded, or the disk is taken out of service.
+ */
 void chunk_disk_suspect(struct chunk_disk *disk);
 bool chunk_disk_is_suspected(const struct chunk_disk *disk);
 
-/* The status borrows from `disk`. */
+/* Adds the state of the disk to *status, which then points into `disk`. */
 void chunk_disk_report(struct chunk_disk *disk, int data_dir_fd,
 		       DistributedFs__StorageStatus *status);
 

@@ -1,11 +1,14 @@
-/* Deletes chunks that no file uses any more, when that is safe.
+/*
+ * Deletes chunks that no file uses any more, when that is safe.
  *
- * A state restored from an older checkpoint may still name such chunks while it
- * catches up. So a chunk is deleted only when a checkpoint at or past the entry
- * that freed it is durable. A wrong state may free chunks that are in use, so a
- * majority must also have confirmed the state at or past that entry (E6b). The
- * list of freed chunks is in memory, and holds CHUNK_GC_MAX chunks. sweep.h
- * finds the chunks that this list has lost.
+ * After a restart, the node may go back to an older checkpoint, whose files
+ * still use such chunks. So a chunk is deleted only when a checkpoint at or
+ * after the log entry that freed it is durable. A damaged state may free chunks
+ * that are in use. So a majority of nodes must also have confirmed this node's
+ * state at or after that entry (E6b).
+ *
+ * The list of freed chunks is in memory, and holds CHUNK_GC_MAX chunks. sweep.h
+ * finds the chunks that did not fit, or were forgotten in a restart.
  */
 #ifndef RAFTFS_STORAGED_DATA_CHUNK_GC_H
 #define RAFTFS_STORAGED_DATA_CHUNK_GC_H
@@ -40,7 +43,11 @@ struct chunk_gc_deps {
 struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps);
 void chunk_gc_free(struct chunk_gc *gc);
 
-/* The handlers for state_events.freed and .expired. */
+/*
+ * Report that the log entry `index` has freed a chunk, or has ended a range of
+ * chunk ids that a node was given. These are the handlers for
+ * state_events.freed and .expired.
+ */
 void chunk_gc_freed(struct chunk_gc *gc, uint64_t chunk, uint64_t index);
 void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 		      uint64_t index);
@@ -50,8 +57,10 @@ void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
  * again. */
 void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk);
 
-/* Returns true if this state has issued the id, and no entry can name it any
- * more. */
+/*
+ * Returns true if the chunk is garbage: the cluster has given out its id, no
+ * file uses it, and no log entry can use it any more.
+ */
 bool chunk_gc_is_freed(struct kv *kv, uint64_t chunk);
 
 /* Deletes chunks that a majority has freed in entries that this node has not
@@ -66,31 +75,41 @@ void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);
  * UINT64_MAX, the initial value, means that no confirmation is needed. */
 void chunk_gc_agreed(struct chunk_gc *gc, uint64_t index);
 
-/* A hold keeps the chunks that the state of an earlier index names (F13). All
- * other chunks are deleted as usual. The caller owns the memory, and sets the
- * first three fields. */
+/*
+ * Keeps the chunks that the state at an earlier log index uses, for a reader of
+ * that state (F13). All other chunks are deleted as usual. The caller owns the
+ * memory, and sets the first three fields.
+ */
 struct chunk_gc_hold {
 	uint64_t index;
 	/* the state at `index`; read on the loop's thread */
 	struct lmdbkv *env;
-	/* A backup view, which also needs that state's objects in the object
-	 * store. */
+	/*
+	 * True if a backup reads this state. It then also needs that state's
+	 * objects in the object store.
+	 */
 	bool is_view;
 
 	struct chunk_gc_hold *prev, *next;
 	struct chunk_gc_list kept;
 };
 
-/* Begins a hold. No chunk that was freed after hold->index may have been
- * deleted yet. */
+/*
+ * Begins to keep the chunks of the state at hold->index. No chunk that was
+ * freed after that index may have been deleted yet.
+ */
 void chunk_gc_hold(struct chunk_gc *gc, struct chunk_gc_hold *hold);
-/* Ends a hold; its chunks are deleted after the next checkpoint. A zeroed hold
- * is ignored. */
+/*
+ * Stops keeping the chunks for `hold`; they are deleted after the next
+ * checkpoint. A zeroed hold is ignored.
+ */
 void chunk_gc_release(struct chunk_gc *gc, struct chunk_gc_hold *hold);
 
 bool chunk_gc_is_held(const struct chunk_gc *gc);
-/* Returns the lowest index of a hold with is_view, or UINT64_MAX if there is no
- * such hold. */
+/*
+ * Returns the oldest log index whose state a backup is reading (a hold with
+ * is_view), or UINT64_MAX if there is none.
+ */
 uint64_t chunk_gc_held_index(const struct chunk_gc *gc);
 
 /* Returns true if the list of freed chunks is less than half full. */
@@ -99,12 +118,16 @@ bool chunk_gc_has_room(const struct chunk_gc *gc);
 /* Returns true if a chunk did not fit into the list since the last call. */
 bool chunk_gc_take_overflow(struct chunk_gc *gc);
 
-/* Returns the number of chunks that wait for deletion, without those that a
- * hold is known to keep. */
+/*
+ * Returns the number of chunks that wait for deletion, except those known to be
+ * kept by a chunk_gc_hold.
+ */
 uint64_t chunk_gc_waiting(const struct chunk_gc *gc);
 
-/* Returns the size of the waiting chunks. Each chunk file counts with the
- * largest possible size. */
+/*
+ * Returns the size of the chunks that wait for deletion. Each chunk file counts
+ * with the largest possible size.
+ */
 uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *gc);
 
 #endif

@@ -1,5 +1,7 @@
-/* This node's supply of chunk ids. The log grants ranges of them; each id is
- * used once. */
+/*
+ * This node's supply of ids for new chunks. Log entries give each node a range
+ * of ids, called a "grant". Each id is used once.
+ */
 #ifndef RAFTFS_STORAGED_DATA_CHUNK_IDS_H
 #define RAFTFS_STORAGED_DATA_CHUNK_IDS_H
 
@@ -27,28 +29,39 @@ RFS_MUST_USE enum rfs_err chunk_ids_take(struct chunk_ids *ids,
 /* Ask for a supply before the first write needs it. */
 void chunk_ids_prepare(struct chunk_ids *ids);
 
-/* Forgets the supply. Call it when the state says that these ids no longer
- * belong to this node. */
+/*
+ * Forgets the unused ids. Call it when the replicated state says that they no
+ * longer belong to this node.
+ */
 void chunk_ids_forget(struct chunk_ids *ids);
 
-/* Call it when the members have changed, because the state will then refuse the
- * ids at hand. The next upload gets new ids, instead of sending its data
- * twice. */
+/*
+ * Call it when the cluster's members have changed, because the cluster will
+ * then refuse chunks with the ids that this node has. The next upload gets new
+ * ids, instead of sending its data twice.
+ */
 void chunk_ids_outdate(struct chunk_ids *ids);
 
-/* Reports that no entry may ever name this chunk. Nodes delete such a chunk
- * only when its grant has ended, so the grant is ended early. */
+/*
+ * Reports that no log entry will ever use this chunk. Nodes delete such a chunk
+ * only when the range of ids that it came from has ended, so this call ends the
+ * range early.
+ */
 void chunk_ids_waste(struct chunk_ids *ids, uint64_t chunk);
 
-/* Stops using a grant whose time is over, also if nobody writes. */
+/* Stops using a range of ids that has expired, even if nobody writes. */
 void chunk_ids_tick(struct chunk_ids *ids);
 
-/* Returns true if this node may still use ids of the grant that starts at
- * `first`. */
+/*
+ * Returns true if this node may still use ids of the range that starts at
+ * `first`.
+ */
 bool chunk_ids_in_use(const struct chunk_ids *ids, uint64_t first);
 
-/* Reports that the upload of this chunk continues, so that its grant stays in
- * use. */
+/*
+ * Reports that the upload of this chunk continues, so that the range of ids
+ * that it came from does not expire.
+ */
 void chunk_ids_renew(struct chunk_ids *ids, uint64_t chunk);
 
 #endif

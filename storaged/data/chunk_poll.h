@@ -1,11 +1,13 @@
-/* Asks the peers about chunks, for a node whose disk is full.
+/*
+ * Lets a node with a full disk make room, by asking its peers about chunks.
  *
- * Such a node gives up small data that it could not write, once a majority
- * without it has that data durably or has freed it (D4).
+ * Such a node keeps small data that it could not write in memory. It drops that
+ * data once a majority of the other nodes has it durably, or has freed it (D4).
  *
- * A node without room for its next entries never applies the removals that
+ * A node without room for its next log entries never applies the removals that
  * follow them. So it deletes the chunks that a majority reports as freed (D18).
- * Ids are never used again, and no read uses its old state.
+ * That is safe, because ids are never used again and no read uses the node's
+ * outdated state.
  */
 #ifndef RAFTFS_STORAGED_DATA_CHUNK_POLL_H
 #define RAFTFS_STORAGED_DATA_CHUNK_POLL_H
@@ -16,7 +18,10 @@
 
 #define CHUNK_POLL_CHUNKS_MAX 1024u
 
-/* One byte for each chunk of a question, 1 or 0. */
+/*
+ * A peer's answer: for each chunk that was asked about, whether the peer has
+ * freed it, and whether it has it durably. Each byte is 1 or 0.
+ */
 struct chunk_poll_facts {
 	uint8_t is_freed[CHUNK_POLL_CHUNKS_MAX];
 	uint8_t is_durable[CHUNK_POLL_CHUNKS_MAX];
@@ -34,7 +39,8 @@ struct chunk_poll {
 	const struct bad_chunks *bad_chunks;
 
 	/* The rest is zero at first. */
-	bool is_stuck; /* the disk is full, and the state lags by seconds */
+	/* The disk is full, and this node lags seconds behind the log. */
+	bool is_stuck;
 	uint32_t open_count;  /* answers that have not come yet */
 	uint64_t peers_index; /* the highest index that a peer has applied */
 	/* The value of peers_index at awaited_raw_ns. The node is stuck if it
@@ -59,8 +65,10 @@ void chunk_poll_tick(struct chunk_poll *poll, bool disk_full);
 bool chunk_poll_ask(struct chunk_poll *poll, const uint64_t *chunks,
 		    size_t count);
 
-/* Answers a peer's question. Syncs the packs if that makes more of the chunks
- * durable. */
+/*
+ * Answers a peer's question about these chunks. Syncs the pack files, which
+ * hold small chunks, if that makes more of the chunks durable.
+ */
 void chunk_poll_answer(const struct chunk_poll *poll, const uint64_t *chunks,
 		       size_t count, struct chunk_poll_facts *facts);
 

@@ -1,11 +1,13 @@
-/* Finds out whether copies on this disk have the hashes that the state names
- * (STORAGE.md E10a). The id alone does not say so: a cluster that goes back to
- * an earlier image uses ids again.
+/*
+ * Checks that the chunks on this disk have the hashes that the replicated state
+ * records (STORAGE.md E10a). The right id is not enough: a cluster that is
+ * restored from disk images uses ids again.
  *
  * A chunk file that this process has just stored needs no read. Other copies
- * are read in batches on a worker: the head of a file, or a whole record of a
- * pack. The caller asks about one chunk. If the answer is not known, it starts
- * a batch with that chunk and the following ones, and asks again later.
+ * are read in batches on a worker: the header of a chunk file, or a small
+ * chunk's whole record in a pack file. The caller asks about one chunk. If the
+ * answer is not known, the caller starts a batch with that chunk and the
+ * following ones, and asks again later.
  */
 #ifndef RAFTFS_STORAGED_DATA_COPY_CHECK_H
 #define RAFTFS_STORAGED_DATA_COPY_CHECK_H
@@ -40,9 +42,11 @@ void copy_check_free(struct copy_check *check);
 enum copy_check_result copy_check_find(struct copy_check *check, uint64_t chunk,
 				       const uint8_t sha256[HASH_BYTES]);
 
-/* Call it after COPY_CHECK_WRONG. Returns true if the file has a sound head
- * with another hash. Such a file is from another history of the cluster, and is
- * no sign of a failing disk. */
+/*
+ * Call it after COPY_CHECK_WRONG. Returns true if the chunk file has an intact
+ * header with another hash. Such a file dates from before the cluster went back
+ * to an earlier state, and is no sign of a failing disk.
+ */
 bool copy_check_was_foreign(const struct copy_check *check);
 
 /* Forgets the last batch. Returns false if that batch is still under way; add

@@ -1,7 +1,9 @@
-/* Makes the heads of new chunks on workers: their hashes and block sums. Where
- * that is quicker, the chunks of streams are hashed several at once
- * (disk/hash_lanes.h). While chunks arrive fast, hashing waits for the further
- * chunks that are announced. */
+/*
+ * Computes the headers ("heads") of new chunks on worker threads: the SHA-256
+ * and a checksum for each block. Chunks of sequential writes are hashed several
+ * at once if that is quicker (disk/hash_lanes.h). While chunks arrive fast,
+ * hashing waits for further chunks that the writer has announced.
+ */
 #ifndef RAFTFS_STORAGED_DATA_HEADS_H
 #define RAFTFS_STORAGED_DATA_HEADS_H
 
@@ -13,7 +15,10 @@
 struct head {
 	uint64_t chunk;
 	struct bytes data;
-	/* Hashing may wait for an earlier job to end, to form a group. */
+	/*
+	 * If true, hashing may wait for an earlier job to end, so that several
+	 * chunks are hashed together.
+	 */
 	bool may_wait;
 	/* Another chunk is announced; hashing may also wait for that chunk. */
 	bool is_followed;
@@ -27,7 +32,10 @@ struct head {
 
 struct heads {
 	struct ev_loop *loop;
-	/* Limits the wait for the next chunk after a chunk with is_followed. */
+	/*
+	 * Limits how long hashing waits for the next chunk after a chunk with
+	 * is_followed.
+	 */
 	struct ev_timer gap;
 	struct work_pool *pool;
 	struct head *waiting;
@@ -41,8 +49,10 @@ void heads_init(struct heads *heads, struct ev_loop *loop,
 /* Stops waiting for further chunks. Call this before shutdown. */
 void heads_hurry(struct heads *heads);
 
-/* *head and its data must stay valid until done(), which is called from the
- * loop. */
+/*
+ * Starts to compute a chunk's header. *head and its data must stay valid until
+ * done(), which is called from the event loop.
+ */
 void heads_make(struct heads *heads, struct head *head);
 
 #endif

@@ -1,7 +1,9 @@
-/* Counts the files with data that this disk lacks, for the status.
+/*
+ * Counts the files with data that this disk lacks, for the status report.
  *
- * A count walks over all extents in short slices, with a twentieth of the
- * loop's time. It begins only when somebody asks while backfill has work left.
+ * A count walks over all extents in short steps, with a twentieth of the event
+ * loop's time. It begins only when somebody asks while chunks remain to be
+ * fetched (backfill.h).
  */
 #ifndef RAFTFS_STORAGED_DATA_MISSING_H
 #define RAFTFS_STORAGED_DATA_MISSING_H

@@ -1,4 +1,4 @@
-/* One chunk on its way to this disk: putqueue.h. */
+/* A request to write one chunk to this disk, for the queue in putqueue.h. */
 #ifndef RAFTFS_STORAGED_DATA_PUT_H
 #define RAFTFS_STORAGED_DATA_PUT_H
 
@@ -6,8 +6,10 @@
 
 struct put {
 	struct chunk_put chunk; /* has the results when done() is called */
-	/* The chunk is only staged (staging.h). The result OK then means
-	 * written, but not synced. */
+	/*
+	 * If true, the chunk is written but not synced, and the result OK means
+	 * only that. staging.h syncs it later.
+	 */
 	bool staged;
 	void (*done)(struct put *put);
 	struct put *prev, *next; /* private to the queue */

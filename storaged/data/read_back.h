@@ -1,5 +1,7 @@
-/* The evidence for an eviction on a witness: each voting data node has just
- * read its synced copy from the disk, with the right hash (STORAGE.md N3).
+/* Lets a witness node check that it may delete its copy of a chunk. A witness
+ * keeps only data that a data node lacks. So each voting data node must have
+ * just read its own synced copy from the disk, with the right hash (STORAGE.md
+ * N3).
  *
  * The nodes are asked in turn, each about the chunks that the earlier ones
  * have confirmed. A node that lacks much is asked first the next time, so the
@@ -31,15 +33,20 @@ struct read_back {
 	uint64_t bytes;
 	struct read_back_item {
 		uint64_t chunk;
-		/* The start of the chunk's hash. The id is not enough, because
-		 * ids can recur (E10). */
+		/*
+		 * The first 8 bytes of the chunk's hash. The id is not enough,
+		 * because a cluster that was restored from disk images uses ids
+		 * again (E10).
+		 */
 		uint64_t tag;
 		bool is_confirmed;
 	} items[READ_BACK_CHUNKS_MAX];
 	uint64_t members_index;
 	int64_t asked_raw_ns;
-	/* The members that are not asked yet, with a bit for each place in the
-	 * list of members. */
+	/*
+	 * The members that are not asked yet, with a bit for each index in the
+	 * list of members.
+	 */
 	uint32_t unasked;
 	uint32_t node; /* the id of the node that is being asked */
 	uint32_t first_node;
@@ -55,9 +62,12 @@ bool read_back_add(struct read_back *read_back, uint64_t chunk,
 		   const struct query_chunk *record);
 void read_back_ask(struct read_back *read_back);
 
-/* Must not be called while is_open is set. Returns the number of items, which
- * are valid until the next read_back_add(). Answers that are too old, or from
- * before a change of members, confirm nothing. */
+/*
+ * Collects the answers, in read_back->items. Must not be called while is_open
+ * is set. Returns the number of items, which are valid until the next
+ * read_back_add(). Answers that are too old, or from before a change of
+ * members, confirm nothing.
+ */
 uint32_t read_back_take(struct read_back *read_back);
 
 struct read_back_server {
@@ -69,8 +79,12 @@ struct read_back_server {
 	struct bad_chunks *bad_chunks;
 };
 
-/* Answers a peer's cluster_get_read_back(), and syncs the packs if that lets it
- * confirm more the next time. `done` may be called from inside. */
+/*
+ * Answers a peer's cluster_get_read_back(): reads the listed chunks from this
+ * disk, and confirms those that are synced and intact. Syncs the pack files if
+ * that lets it confirm more the next time. `done` may be called from inside
+ * this call.
+ */
 void read_back_serve(const struct read_back_server *server,
 		     struct bytes question, cluster_get_done *done, void *ctx);
 

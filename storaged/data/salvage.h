@@ -4,8 +4,8 @@
  *	                          |--nearly the right hash--> REHASH --> done
  *	                          '--> intact copies agree --> REHASH --> done
  *
- * The last two show that the writing node computed a wrong hash. The log then
- * corrects the hash (STORAGE.md E5).
+ * In the last two cases, the node that wrote the chunk computed a wrong hash. A
+ * REHASH command in the log then corrects the hash (STORAGE.md E5).
  */
 #ifndef RAFTFS_STORAGED_DATA_SALVAGE_H
 #define RAFTFS_STORAGED_DATA_SALVAGE_H
@@ -32,14 +32,19 @@ struct salvage_deps {
 typedef void salvage_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			  const uint8_t *sha256);
 
-/* deps is borrowed. done is called once, perhaps from inside. */
+/*
+ * Tries to rebuild a chunk from all nodes' damaged copies. `deps` is borrowed.
+ * done() is called once, perhaps from inside this call.
+ */
 void salvage_start(const struct salvage_deps *deps, uint64_t chunk,
 		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		   salvage_done *done, void *ctx);
 
-/* Read this node's image of a chunk (rawcopy.h), whatever is left of it. The
- * image is borrowed for the call. Errors: NOENT, NOMEM. done() is called once,
- * perhaps from inside the call. */
+/*
+ * Reads whatever is left of this node's copy of a chunk, without checking it
+ * (rawcopy.h). The bytes are borrowed for the call. Errors: NOENT, NOMEM.
+ * done() is called once, perhaps from inside the call.
+ */
 typedef void salvage_image_done(void *ctx, enum rfs_err err, const void *image,
 				size_t bytes);
 void salvage_read_image(const struct salvage_deps *deps, uint64_t chunk,

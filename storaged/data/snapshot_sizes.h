@@ -1,9 +1,11 @@
-/* What the removal of each snapshot would free (core/snapshot/unshared.h).
+/*
+ * Counts the space that the removal of each snapshot would free
+ * (core/snapshot/unshared.h).
  *
- * The node counts only when a client asks, in short slices, and keeps the last
+ * The node counts when a client asks, in short steps, and keeps the last
  * result. No request waits for a count: the client asks again. While the
- * default window changes, the node also counts by itself, for a fiftieth of the
- * time.
+ * default retention window changes, the node also counts without being asked,
+ * for a fiftieth of its time.
  */
 #ifndef RAFTFS_STORAGED_DATA_SNAPSHOT_SIZES_H
 #define RAFTFS_STORAGED_DATA_SNAPSHOT_SIZES_H
@@ -21,8 +23,11 @@ struct snapshot_sizes *snapshot_sizes_new(struct ev_loop *loop,
 					  struct state *state);
 void snapshot_sizes_free(struct snapshot_sizes *sizes); /* may be NULL */
 
-/* Adds the last result to an answer of OP_SNAPSHOTS or OP_UNDO_POINTS. If the
- * result is from before from_index, a new count follows. */
+/*
+ * Adds the sizes from the last count to an answer of OP_SNAPSHOTS or
+ * OP_UNDO_POINTS. If that count is older than the log index from_index, a new
+ * count follows.
+ */
 void snapshot_sizes_fill(struct snapshot_sizes *sizes, uint64_t from_index,
 			 DistributedFs__FileReply *reply);
 
@@ -37,12 +42,18 @@ struct snapshot_sizes_window {
 	/* Data that was deleted or overwritten since the last count. It belongs
 	 * to the window, or to a snapshot. */
 	uint64_t uncounted_bytes;
-	/* The part of `bytes` that lies in chunks that others use too. */
+	/*
+	 * The part of `bytes` that lies in chunks that files or snapshots use
+	 * too.
+	 */
 	uint64_t partial_bytes;
 	uint64_t inline_bytes; /* inline data in data_dir, by the last count */
 };
 
-/* Brings the last count up to date with the totals of this state. */
+/*
+ * Returns the space that the default retention window takes: the last count,
+ * adjusted by the totals in this state.
+ */
 struct snapshot_sizes_window
 snapshot_sizes_of_window(const struct snapshot_sizes *sizes, struct kv *kv);
 

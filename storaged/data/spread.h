@@ -1,10 +1,12 @@
-/* Brings the chunks of this node's uploads to its peers: along a cascade, or
- * directly (core/copies/cascade.h).
+/*
+ * Sends the chunks that this node uploads to its peers. A chunk goes either
+ * directly to each peer, or along a "cascade", in which each node passes it to
+ * the next (core/copies/cascade.h).
  *
- * The cascade has one window (common/flow_window.h), which a chunk leaves when
- * it has arrived at the last node. This keeps the last node from falling
- * behind. Direct copies have a window for each peer, so a slow peer delays no
- * other.
+ * The cascade has one flow-control window (common/flow_window.h). A chunk
+ * counts against that window until it has arrived at the last node, so the last
+ * node cannot fall behind. Direct copies have a window for each peer, so a slow
+ * peer delays no other.
  */
 #ifndef RAFTFS_STORAGED_DATA_SPREAD_H
 #define RAFTFS_STORAGED_DATA_SPREAD_H
@@ -15,17 +17,24 @@
 
 struct spread;
 
-/* An order borrows the memory that it points to until the last answer. */
+/*
+ * A request to send one chunk to peers. It borrows the memory that it points to
+ * until the last answer.
+ */
 struct spread_order {
 	struct put_chunk chunk;
 	struct loan data;
 	const uint8_t *sha256;
 	bool may_cascade;
-	/* A copy that is still waiting at this raw time ends with CLOSED. The
-	 * owner may change the time. */
+	/*
+	 * A deadline on CLOCK_MONOTONIC_RAW. A copy that is still queued then
+	 * ends with CLOSED. The caller may move the deadline.
+	 */
 	const int64_t *until_raw_ns;
-	/* Called from the loop, once for each node. The arguments are as for
-	 * PUT_ANSWERED. */
+	/*
+	 * Called from the event loop once for each peer, with that peer's
+	 * result and the hash of its copy, as for PUT_ANSWERED.
+	 */
 	void (*answered)(void *ctx, uint32_t node, enum rfs_err err,
 			 const uint8_t *sha256);
 	void *ctx;
@@ -42,13 +51,18 @@ void spread_free(struct spread *spread);
  * it. */
 bool spread_accepts(struct spread *spread, uint32_t node);
 
-/* The peers may be in any order. Chunks leave in the order of these calls. */
+/*
+ * Sends a chunk to these peers, which may be listed in any order. Chunks leave
+ * in the order of these calls.
+ */
 void spread_put(struct spread *spread, const struct spread_order *order,
 		const struct cascade_route *peers);
 
-/* If the cascade has room, sends the first arrived_bytes of a chunk that is
- * still arriving. spread_put() with the same memory sends the rest. Without
- * that call, the peers drop the data. */
+/*
+ * Sends the first arrived_bytes of a chunk that is still arriving from a
+ * client, if flow control allows. spread_put() with the same memory sends the
+ * rest. Without that call, the peers drop the data.
+ */
 void spread_preview(struct spread *spread, const struct loan *data,
 		    size_t arrived_bytes);
 
@@ -60,14 +74,21 @@ int64_t spread_moved_ns(struct spread *spread, uint32_t node);
  * for some seconds. */
 bool spread_keeps_up(struct spread *spread, uint32_t node);
 
-/* Reports that a chunk of another uploader arrives at this node. */
+/*
+ * Reports that a chunk that another node uploads is arriving here, and so
+ * competes with this node's uploads.
+ */
 void spread_note_rival(struct spread *spread, uint32_t bytes);
 
-/* Returns the total size of the chunks that all nodes of their cascade have
- * stored. */
+/*
+ * Returns the total size of the chunks that were passed from node to node (a
+ * cascade), and that all those nodes have stored.
+ */
 uint64_t spread_cascaded_bytes(const struct spread *spread);
-/* Returns the first peer in the ring that has proved to pass chunks on fast
- * enough, or 0 if there is none. */
+/*
+ * Returns the id of the first peer, in the circular order of the nodes, that
+ * has proved to pass chunks on fast enough. Returns 0 if there is none.
+ */
 uint32_t spread_proven_peer(struct spread *spread);
 
 #endif

@@ -1,15 +1,17 @@
-/* Finds chunks on this disk that the state does not know, for chunk_gc.h.
+/*
+ * Finds chunks on this disk that no file uses, and hands them to chunk_gc.h for
+ * deletion.
  *
- * A stop, a restored base, a full list of freed chunks and a disk that hangs
- * leave such garbage.
+ * Such garbage is left by a stop of storaged, a restored state, an overflow of
+ * the list of freed chunks, or a disk that hangs.
  *
- * A sweep looks at all chunks, so it begins at once only if that pays: the disk
- * is full, has few chunks, or has 1/32 more than the state names. Otherwise the
- * sweep waits at least an hour, and until the last sweep is a week old. It
- * keeps only the ids of one pack or of a few directories in memory.
+ * A sweep looks at all chunks, so it begins at once only if that pays: if the
+ * disk is full, has few chunks, or has 1/32 more than the files use. Otherwise
+ * the sweep waits at least an hour, and until the last sweep is a week old. It
+ * keeps only the ids of one pack file or of a few directories in memory.
  *
- * A node that is stuck on a full disk sweeps again and again, and lets its
- * peers judge (chunk_poll.h).
+ * A node that cannot apply the log because its disk is full sweeps again and
+ * again. It asks its peers which chunks are garbage (chunk_poll.h).
  */
 #ifndef RAFTFS_STORAGED_DATA_SWEEP_H
 #define RAFTFS_STORAGED_DATA_SWEEP_H
@@ -35,15 +37,17 @@ struct sweep_deps {
 struct sweep *sweep_new(const struct sweep_deps *deps);
 void sweep_free(struct sweep *sweep);
 
-/* is_caught_up says that the state has all that was committed when it was
- * opened or restored. Before that, the state knows too little, and no chunk is
- * judged to be garbage. */
+/*
+ * is_caught_up says that this node has applied all entries that were committed
+ * when its state was opened or restored. Before that, the node knows too
+ * little, and treats no chunk as garbage.
+ */
 void sweep_set_caught_up(struct sweep *sweep, bool is_caught_up);
 
 /* Call it once a second. */
 void sweep_tick(struct sweep *sweep);
 
-/* The chunks that sweeps have listed since the start. */
+/* Returns the number of chunks that sweeps have looked at since the start. */
 uint64_t sweep_listed_count(const struct sweep *sweep);
 
 #endif

@@ -1,11 +1,13 @@
-/* Stores large data on a majority of disks, before the log names it.
+/*
+ * Stores large data on a majority of disks, before a log entry refers to it.
  *
- * The data is cut into pieces at the windows of the file
- * (upload_window_bytes()). The pieces get ids of this node's grant. A worker
- * makes the head of each piece, with its hash and block sums. This node and
- * every peer (spread.h) then check the data against that head and store it. The
- * upload is done when every piece is durable with that hash on a majority
- * (STORAGE.md F1). A witness gets a piece only if the data nodes cannot form
+ * The data is cut into pieces where the file offset is a multiple of
+ * upload_window_bytes(). Each piece becomes a chunk, with an id from this
+ * node's supply. A worker computes the header of each piece, with its hash and
+ * block checksums. This node and every peer (spread.h) then check the data
+ * against that header and store it. The upload is done when every piece is
+ * durable with that hash on a majority (STORAGE.md F1). A witness, which
+ * normally keeps no file data, gets a piece only if the data nodes cannot form
  * that majority (N2).
  */
 #ifndef RAFTFS_STORAGED_DATA_UPLOAD_H
@@ -38,17 +40,22 @@ struct upload_deps {
 
 /* Returns NULL if out of memory. */
 struct uploads *uploads_new(const struct upload_deps *deps);
-/* Abandons all uploads; start no upload afterwards. It and uploads_free()
- * accept NULL. */
+/*
+ * Abandons all uploads; start no upload afterwards. uploads_stop() and
+ * uploads_free() accept NULL.
+ */
 void uploads_stop(struct uploads *uploads);
 /* Call it when no answer of a worker or a peer can come any more. */
 void uploads_free(struct uploads *uploads);
 
 struct spread *uploads_spread(const struct uploads *uploads);
 
-/* With OK, a command may name `pieces`. After NOSPC, NO_QUORUM or BUSY, nothing
- * was or will be proposed. BUSY means that the disks wait for the object store;
- * try again. */
+/*
+ * Reports the end of an upload. With OK, a log command may refer to the chunks
+ * in `pieces`. After NOSPC, NO_QUORUM or BUSY, nothing was or will be proposed
+ * to the log. BUSY means that the disks wait for the object store to make room;
+ * try again.
+ */
 typedef void upload_done(void *ctx, enum rfs_err err,
 			 const struct command_piece *pieces, uint32_t count);
 
@@ -56,10 +63,12 @@ typedef void upload_done(void *ctx, enum rfs_err err,
 #define UPLOAD_WHOLE UINT64_MAX
 
 struct upload_mode {
-	/* The pieces are only written, and need a sync (group_sync.h) before a
-	 * command may name them. */
+	/*
+	 * If true, the chunks are only written. They need a sync (group_sync.h)
+	 * before a log command may refer to them.
+	 */
 	bool stages;
-	/* Another upload follows, and the group's sync waits for it. */
+	/* True if another upload follows, and both will be synced together. */
 	bool is_followed;
 	/* write(2) has already returned for this data, so a refusal loses
 	 * data. */
@@ -67,11 +76,14 @@ struct upload_mode {
 	bool is_repeated; /* a sync of this data has failed on some node */
 };
 
-/* `offset` is the data's position in the file. `bytes` is from 1 to
- * COMMAND_CHUNK_MAX_BYTES. If the data lies in `block` (proto/block.h; may be
- * NULL), the block is held and the data must not change any more. Otherwise the
- * data is copied. done() is never called from inside this call. The result is
- * valid until done() is called. */
+/*
+ * Starts to store data on a majority of disks. `offset` is the data's position
+ * in the file. `bytes` is from 1 to COMMAND_CHUNK_MAX_BYTES. `block` is the
+ * reference-counted buffer that has the data (proto/block.h), or NULL. With a
+ * block, the upload takes a reference and the data must not change any more.
+ * Otherwise the data is copied. done() is never called from inside this call.
+ * The result is valid until done() is called.
+ */
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
 			    struct upload_mode mode, upload_done *done,
@@ -83,17 +95,19 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 void upload_preview(struct uploads *uploads, uint64_t offset,
 		    const struct loan *data, size_t arrived_bytes);
 
-/* `slowed` is called, with the ctx of `done`, many times a second while disks
- * wait for an object that is on its way to the object store, or while the data
- * crosses a slow link. While it returns true, the upload may take longer than
- * STORAGED_PATIENCE_NS. */
+/*
+ * Sets a callback for a slow upload. `slowed` is called many times a second,
+ * with the ctx of `done`, in two cases: while disks wait for the object store
+ * to make room, and while the data crosses a slow link. While it returns true,
+ * the upload may take longer than STORAGED_PATIENCE_NS.
+ */
 typedef bool upload_slowed(void *ctx);
 void upload_on_slowed(struct upload *upload, upload_slowed *slowed);
 
-/* Call done now, with CLOSED. */
+/* Gives the upload up, and calls its done() now with CLOSED. */
 void upload_abandon(struct upload *upload);
 
-/* Files are cut at multiples of this. */
+/* Returns the size at whose multiples a file's data is cut into chunks. */
 uint32_t upload_window_bytes(const struct config *config);
 
 #endif

@@ -1,9 +1,12 @@
-/* Empty files with durable names, made ahead for bundles (STORAGE.md D20).
+/* Blanks: empty files that are created and synced in advance. A new bundle, a
+ * file for several chunks, uses a blank and so need not wait for a sync of its
+ * directory (STORAGE.md D20).
  *
  *	absent --make--> ready --take--> taken --> sealed --remove--> absent
  *
- * chunks.c seals a blank, and reads the blanks that a crash has left. Any
- * thread may take a blank, and then owns it.
+ * chunks.c "seals" a blank by syncing it and giving its chunks their names. It
+ * also reads the blanks that a crash has left. Any thread may take a blank, and
+ * then owns it.
  */
 #ifndef RAFTFS_STORAGED_DISK_BLANKS_H
 #define RAFTFS_STORAGED_DISK_BLANKS_H
@@ -17,16 +20,24 @@
 enum blank_state {
 	BLANK_ABSENT = 0,
 	BLANK_READY,
-	/* An open bundle uses the blank. After an error, the blank stays in
-	 * this state until a restart. */
+	/*
+	 * The file is being filled with chunks, as a bundle. After an error, it
+	 * stays in this state until a restart.
+	 */
 	BLANK_TAKEN,
-	BLANK_SEALED, /* the names of its chunks are not durable yet */
+	/* The chunks' data is synced, but their names are not durable yet. */
+	BLANK_SEALED,
 };
 
 struct blank {
 	_Atomic enum blank_state state;
-	uint64_t named; /* if sealed, the id of one of its chunks */
-	/* chunk_names.failed_syncs before the blank's chunks got names. */
+	/* If BLANK_SEALED: the id of one of the file's chunks. */
+	uint64_t named;
+	/*
+	 * The value of chunk_names.failed_syncs before this file's chunks got
+	 * names. A higher value later means that a directory sync has failed
+	 * since.
+	 */
 	uint64_t failed_syncs;
 	char name[16];
 };
@@ -36,18 +47,25 @@ struct blanks {
 	struct blank list[BLANKS];
 };
 
-/* *blanks must be zeroed. All blanks begin as absent. */
+/*
+ * Initializes the set of empty files that are created in advance. *blanks must
+ * be zeroed. All begin as BLANK_ABSENT.
+ */
 void blanks_init(struct blanks *blanks, int dir_fd);
 
 /* Returns a bit for each blank in this state. */
 uint32_t blanks_in(const struct blanks *blanks, enum blank_state state);
 
-/* Makes the absent blanks unless inodes are scarce, and syncs the directory.
- * Only one call may run at a time. */
+/*
+ * Creates the empty files that are BLANK_ABSENT, unless inodes are scarce, and
+ * syncs the directory. Only one call may run at a time.
+ */
 void blanks_make(struct blanks *blanks);
 
-/* Takes a ready blank, or returns NULL if none is ready. The caller closes
- * *fd. */
+/*
+ * Takes and opens one of the prepared empty files, or returns NULL if none is
+ * ready. The caller closes *fd.
+ */
 struct blank *blanks_take(struct blanks *blanks, int *fd);
 
 void blanks_remove(const struct blanks *blanks, struct blank *blank);

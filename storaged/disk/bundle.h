@@ -24,20 +24,31 @@
 #define BUNDLE_WIDE_SLOTS      256u
 #define BUNDLE_CHUNK_MAX_BYTES (1u << 20)
 
-/* The place of a chunk's head and data in the file that has its name. */
+/*
+ * Where a chunk's header and data lie in its file, which may hold several
+ * chunks.
+ */
 struct bundle_slot {
 	uint64_t offset;
 	uint64_t bytes;
-	/* false if the file is not a bundle; the slot is then all of it */
+	/*
+	 * False if the file has only this chunk; the slot is then the whole
+	 * file.
+	 */
 	bool is_shared;
 };
 
-/* In a mixed bundle, the chunk may end before its slot. */
+/*
+ * Returns where the chunk lies in a file of this size. In a mixed bundle, whose
+ * chunks have different lengths, the chunk may end before its slot does.
+ */
 struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes);
 bool bundle_is_mixed(uint64_t file_bytes);
 
-/* Like bundle_slot_of(), but cuts the slot to the chunk's real length, unless
- * the chunk's head is damaged. Blocks. */
+/*
+ * Like bundle_slot_of(), but reads the chunk's header and cuts the slot to the
+ * chunk's real length, unless the header is damaged. Blocks.
+ */
 struct bundle_slot bundle_used_slot(int fd, uint64_t id, uint64_t file_bytes);
 
 /* Describes the chunks of a bundle that is being filled. */
@@ -47,8 +58,11 @@ struct bundle_plan {
 	uint32_t last_bytes;
 };
 
-/* Returns the plan for a bundle that begins with this chunk. Release 0.13
- * cannot read wide bundles. */
+/*
+ * Returns the layout for a new bundle file that begins with this chunk.
+ * may_be_wide allows the layout with BUNDLE_WIDE_SLOTS, which release 0.13
+ * cannot read.
+ */
 struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
 				   bool may_be_wide);
 
@@ -60,8 +74,10 @@ bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes);
  * to the last. */
 bool bundle_plan_is_full(const struct bundle_plan *plan, uint32_t count);
 
-/* These return the file's size with the present chunks, and its size with all
- * chunks that may still join them. */
+/*
+ * These return the bundle file's size with its present chunks, and its size
+ * with all chunks that may still be added.
+ */
 uint64_t bundle_file_bytes(const struct bundle_plan *plan);
 uint64_t bundle_file_bytes_max(const struct bundle_plan *plan);
 

@@ -1,4 +1,5 @@
-/* The format of change files: the changed records that follow a base.
+/* The format of change files. They hold the records that have changed since the
+ * last full copy of the replicated state, the "base".
  *
  *	DIR/<index>.changes   two pages for the note, then frames
  *
@@ -25,14 +26,19 @@
 #define CHANGEFILE_FRAME_HEAD_BYTES 56u
 #define CHANGEFILE_META_BYTES_MAX   1024u
 
-/* A place between two frames, and the state there. */
+/*
+ * A position between two frames in the change files, with figures about the
+ * state at that point. A frame holds the changes of one transaction.
+ */
 struct changefile_mark {
 	uint64_t file;
 	uint64_t offset;
 	uint64_t index;
 	struct totals totals; /* unknown if totals.records is 0 */
-	uint64_t live_bytes;  /* about the size of a new base */
-	uint64_t dead_bytes;  /* about what a new base would free */
+	/* About the size of a new full copy of the state (a base). */
+	uint64_t live_bytes;
+	/* About the space that writing a new full copy would free. */
+	uint64_t dead_bytes;
 };
 
 struct changefile_note {
@@ -41,25 +47,40 @@ struct changefile_note {
 	uint8_t meta[CHANGEFILE_META_BYTES_MAX]; /* the state's meta record */
 };
 
-/* The place that follows a base of this index and size. */
+/*
+ * Returns the position of the first change after a full copy of the state (a
+ * base) with this log index and size.
+ */
 struct changefile_mark changefile_start(uint64_t index, uint64_t base_bytes);
 
-/* Opens a file to read and write. flags may have O_CREAT and O_TRUNC; nothing
- * is synced. Errors: NOENT, IO, NOSPC. */
+/*
+ * Opens the change file that begins at the log index `file`, to read and write.
+ * flags may have O_CREAT and O_TRUNC; nothing is synced. Errors: NOENT, IO,
+ * NOSPC.
+ */
 RFS_MUST_USE enum rfs_err changefile_open(int dir_fd, uint64_t file, int flags,
 					  int *fd);
 
-/* Removes the files before `first` and after `last`. */
+/*
+ * Removes the change files that begin at a log index below `first` or above
+ * `last`.
+ */
 void changefile_keep(int dir_fd, uint64_t first, uint64_t last);
 
-/* Writes a frame at `from`. The caller describes the state after the frame in
- * *to, and this call sets to->file and to->offset. Errors: IO, NOSPC. */
+/*
+ * Writes one transaction's changed records as a frame at `from`. The caller
+ * describes the state after the frame in *to, and this call sets to->file and
+ * to->offset. Errors: IO, NOSPC.
+ */
 RFS_MUST_USE enum rfs_err changefile_write(int fd,
 					   const struct changefile_mark *from,
 					   struct bytes records,
 					   struct changefile_mark *to);
 
-/* A frame with a right checksum. All of it is borrowed. */
+/*
+ * One transaction's changes, as read from a file, with a verified checksum. The
+ * descriptor and `records` are borrowed.
+ */
 struct changefile_frame {
 	int fd;
 	struct changefile_mark from, to;
@@ -69,30 +90,40 @@ struct changefile_frame {
 typedef enum rfs_err changefile_visit(void *ctx,
 				      const struct changefile_frame *frame);
 
-/* Visits the frames from *at up to the state of that log index, and moves *at.
- * visit may be NULL; its error ends the walk. Errors: CORRUPT if a frame is
- * damaged or missing; IO; NOMEM. */
+/*
+ * Calls visit() for each frame from *at until the state has the log index
+ * `index`, and advances *at. visit may be NULL; its error ends the walk.
+ * Errors: CORRUPT if a frame is damaged or missing; IO; NOMEM.
+ */
 RFS_MUST_USE enum rfs_err changefile_walk(int dir_fd,
 					  struct changefile_mark *at,
 					  uint64_t index,
 					  changefile_visit *visit, void *ctx);
 
-/* Makes the note durable in fd, the file of its mark. *copy says which copy is
- * written first; after an error, it names the one that may be torn. Errors: IO,
- * NOSPC. */
+/*
+ * Writes and syncs the note, which says up to where the changes are durable. fd
+ * is the file note->mark.file. The file has two copies of the note, and *copy
+ * says which is written first. After an error, *copy names the one that may be
+ * torn. Errors: IO, NOSPC.
+ */
 RFS_MUST_USE enum rfs_err
 changefile_save_note(int fd, const struct changefile_note *note,
 		     unsigned int *copy);
 
-/* Loads the newest note in the files from `first` on, and sets *copy to the
- * copy that must be written first. Returns NOENT if there is no note, and IO if
- * a file could not be opened. */
+/*
+ * Loads the newest note, the record of the last checkpoint, from the files from
+ * `first` on. Sets *copy to the one of its two copies that must be overwritten
+ * first. Returns NOENT if there is no note, and IO if a file could not be
+ * opened.
+ */
 RFS_MUST_USE enum rfs_err changefile_load_note(int dir_fd, uint64_t first,
 					       struct changefile_note *note,
 					       unsigned int *copy);
 
-/* Returns true if the newest note has this log index, and one of its two copies
- * is bad on the disk. */
+/*
+ * Returns true if the newest checkpoint record (note) has this log index, and
+ * one of its two copies is damaged on the disk.
+ */
 bool changefile_has_bad_note(int dir_fd, uint64_t first, uint64_t index);
 
 #endif

@@ -17,8 +17,12 @@ struct changeset {
 	uint8_t *records;
 	size_t bytes;
 	size_t room_bytes;
-	int64_t grown_bytes; /* by how much these changes enlarge a base */
-	uint64_t dead_bytes; /* stored records that a new base would not need */
+	/*
+	 * By how much these changes enlarge a full copy of the state (a base).
+	 */
+	int64_t grown_bytes;
+	/* Bytes of stored records that these changes make obsolete. */
+	uint64_t dead_bytes;
 	bool is_incomplete;  /* memory ran out */
 };
 

@@ -1,8 +1,10 @@
-/* Compares the chunks of two states.
+/*
+ * Compares the chunks of two copies of the replicated state.
  *
- * A node's evidence about its copies refers to the hashes in its state. A base
- * from a peer may stem from another history, which has used the same ids for
- * other data. Neither index nor term shows that (STORAGE.md E10a).
+ * A node remembers which chunks on its disk match the hashes in its state. A
+ * state from a peer may stem from another history of the cluster, which has
+ * used the same chunk ids for other data. Neither log index nor term shows
+ * that, so the hashes must be compared (STORAGE.md E10a).
  */
 #ifndef RAFTFS_STORAGED_DISK_CHUNK_DIFF_H
 #define RAFTFS_STORAGED_DISK_CHUNK_DIFF_H

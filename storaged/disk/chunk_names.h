@@ -18,7 +18,7 @@
 struct chunk_names {
 	int top_fd; /* borrowed */
 	_Atomic uint64_t failed_syncs;
-	/* protects the fields below; never held in a sync */
+	/* Protects the fields below. It is never held during an fsync. */
 	pthread_mutex_t lock;
 	uint64_t removed_count;
 	/* A bit for each directory whose own name this process has made
@@ -35,13 +35,19 @@ uint32_t chunk_dir_number(uint64_t id);
 void chunk_dir_path(uint32_t number, char path[CHUNK_PATH_BYTES]);
 void chunk_file_path(uint64_t id, char path[CHUNK_PATH_BYTES]);
 
-/* Gives a file the name of this chunk. call works like renameat(). */
+/*
+ * Gives the file from_fd/from the name of the chunk `id`, by running `call`,
+ * which takes the arguments of renameat().
+ */
 RFS_MUST_USE enum rfs_err
 chunk_names_give(struct chunk_names *names, int from_fd, const char *from,
 		 uint64_t id,
 		 int (*call)(int, const char *, int, const char *));
 
-/* Makes all names in the directory of id durable. IO (logged). */
+/*
+ * Makes all names durable in the directory that holds the chunk `id`. Fails
+ * with IO, which is logged.
+ */
 enum rfs_err chunk_names_sync(struct chunk_names *names, uint64_t id);
 RFS_MUST_USE enum rfs_err chunk_names_sync_top(struct chunk_names *names);
 

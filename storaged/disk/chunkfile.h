@@ -23,7 +23,8 @@
 
 #define CHUNKFILE_HEAD_BYTES  4096u
 #define CHUNKFILE_BLOCK_BYTES BLOCKSUM_BYTES
-#define CHUNKFILE_BLOCKS_MAX  1008u /* that many sums fit the head */
+/* The most block checksums that fit into the header. */
+#define CHUNKFILE_BLOCKS_MAX  1008u
 #define CHUNKFILE_DATA_MAX    (CHUNKFILE_BLOCKS_MAX * CHUNKFILE_BLOCK_BYTES)
 
 struct chunkfile {
@@ -42,11 +43,14 @@ void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
 void chunkfile_sum(struct chunkfile *file, uint64_t id, const void *data,
 		   uint32_t bytes);
 
-/* Returns the length of the head without the zeros that follow the table. */
+/*
+ * Encodes the chunk file's header. Returns its length without the zeros that
+ * follow the table of checksums.
+ */
 size_t chunkfile_encode(const struct chunkfile *file,
 			uint8_t head[CHUNKFILE_HEAD_BYTES]);
 
-/* The id that a head claims, unchecked. */
+/* Returns the chunk id in a header, without verifying the header. */
 uint64_t chunkfile_id(const uint8_t head[CHUNKFILE_HEAD_BYTES]);
 
 /* Returns CORRUPT if the head is damaged, or belongs to another chunk. */
@@ -54,16 +58,21 @@ RFS_MUST_USE enum rfs_err
 chunkfile_decode(const uint8_t head[CHUNKFILE_HEAD_BYTES], uint64_t id,
 		 struct chunkfile *file);
 
-/* data holds whole blocks from `first` on (the chunk's last may be short).
- * CORRUPT when one of them is not what was written. */
+/*
+ * Verifies the checksums of `data`, which holds whole blocks from block number
+ * `first` on. The chunk's last block may be short. Returns CORRUPT if a block
+ * is damaged.
+ */
 RFS_MUST_USE enum rfs_err chunkfile_check(const struct chunkfile *file,
 					  uint32_t first, const void *data,
 					  size_t bytes);
 
-/* Fill *file from a head that was made elsewhere, with or without its zeros.
- * The SHA-256 is taken from the head, not computed. Returns CORRUPT if the head
- * is not sound, or id, length or the sum of a block are not those of this
- * data. */
+/*
+ * Fills *file from a header that was encoded elsewhere, with or without its
+ * trailing zeros. The SHA-256 is taken from the header, not computed. Returns
+ * CORRUPT if the header is damaged, or if its id, length or a block checksum
+ * does not match this data.
+ */
 RFS_MUST_USE enum rfs_err chunkfile_adopt(struct chunkfile *file,
 					  struct bytes head, uint64_t id,
 					  const void *data, uint32_t bytes);

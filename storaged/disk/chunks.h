@@ -25,14 +25,18 @@
 
 struct chunks;
 
-/* Makes `dir` if it is absent. If `dir` is NULL, the chunk files are
- * permanently out (see chunks_set_out()). Errors are logged: IO, NOSPC,
- * NOMEM. */
+/*
+ * Opens the chunk files in `dir`, which is created if it is absent. If `dir` is
+ * NULL, they are permanently out of service (see chunks_set_out()). Errors are
+ * logged: IO, NOSPC, NOMEM.
+ */
 RFS_MUST_USE enum rfs_err chunks_open(const char *dir, struct chunks **chunks);
 void chunks_close(struct chunks *chunks);
 
-/* While the chunk files are out, no access to their disk begins: no chunk is
- * found, and a put fails with IO. These three calls do not block. */
+/*
+ * While the chunk files are out of service, no access to their disk begins: no
+ * chunk is found, and a put fails with IO. These three calls do not block.
+ */
 void chunks_set_out(struct chunks *chunks, bool is_out);
 bool chunks_are_out(const struct chunks *chunks);
 /* Returns a counter that grows with each chunk that is put or staged, and with
@@ -43,17 +47,26 @@ struct chunk_put {
 	uint64_t id;
 	const void *data; /* borrowed until chunks_put() returns */
 	uint32_t bytes;	  /* 1..CHUNKFILE_DATA_MAX */
-	/* Optional, borrowed: the head that was made for this data. It saves
-	 * the SHA-256 if chunkfile_adopt() accepts it, else it is ignored. */
+	/*
+	 * Optional, borrowed: an encoded chunk header for this data. If
+	 * chunkfile_adopt() accepts it, the SHA-256 need not be computed again.
+	 * Otherwise it is ignored.
+	 */
 	struct bytes head;
 	bool uncached; /* no reader is expected soon: bypass the page cache */
 	/* Replace an existing file even if it reads correctly now, because it
 	 * is known to be bad. */
 	bool replaces;
-	/* The writer owns the id, so other content under this id is from a lost
-	 * history. That content is replaced if `head` confirms the new data. */
+	/*
+	 * True if the writer was given this id. Other content under the id then
+	 * dates from before the cluster went back to an earlier state. That
+	 * content is replaced if `head` matches the new data.
+	 */
 	bool supersedes;
-	/* The bundle that chunks_stage() opens for this chunk may be wide. */
+	/*
+	 * Allows chunks_stage() to open a file with the wide layout of bundle.h
+	 * for this chunk.
+	 */
 	bool may_be_wide;
 	/* results */
 	/* OK if the chunk is durable; EXIST if other content has this id; IO;
@@ -68,27 +81,38 @@ struct chunk_put {
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
-/* A bundle is also synced early after this many chunks, which happens once in a
- * full group. That shortens the seal, for which a program may wait: a virtual
- * disk caches all data until a flush. */
+/*
+ * A file that collects several chunks (a bundle) is also synced early, after
+ * this many chunks. That happens once in a full group of chunks. It shortens
+ * the final sync, for which a program may wait: a virtual disk caches all data
+ * until a flush.
+ */
 #define CHUNKS_UNSYNCED_MAX 36u
 
-/* As chunks_put(), but OK only says that the chunk is written. *bundle begins
- * as NULL, and is for one thread at a time. A chunk that does not fit
- * (bundle_plan_add()) gets its own file and its own syncs. */
+/*
+ * Writes a chunk into *bundle, a file for several chunks, without a sync. So OK
+ * only says that the chunk is written. *bundle begins as NULL, and is for one
+ * thread at a time. A chunk that does not fit (bundle_plan_add()) gets its own
+ * file and its own syncs.
+ */
 struct chunk_bundle;
 void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 		  struct chunk_put *put);
 
-/* Makes the staged chunks durable and names them; chunks_was_put() has the
- * results. Frees the bundle, which may be NULL. */
+/*
+ * Syncs the chunks that chunks_stage() has written into the bundle, and gives
+ * them their file names. chunks_was_put() tells which succeeded. Frees the
+ * bundle, which may be NULL.
+ */
 void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle);
 
-/* A blank is an empty file with a durable name. A bundle in a blank needs no
- * sync of a directory, because chunks_open() would name its chunks again.
+/*
+ * A "blank" is an empty file that was created and synced in advance. Chunks
+ * that are written into a blank need no sync of a directory, because
+ * chunks_open() would give them their names again after a crash.
  *
- * chunks_renew_blanks() makes the names of such bundles durable, and then new
- * blanks if few are left. One call at a time.
+ * chunks_renew_blanks() makes the names of such chunks durable, and then
+ * creates new blanks if few are left. Only one call may run at a time.
  */
 void chunks_renew_blanks(struct chunks *chunks);
 bool chunks_lack_blanks(const struct chunks *chunks); /* does not block */
@@ -130,7 +154,11 @@ RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 				      uint32_t *bytes,
 				      uint8_t sha256[HASH_BYTES]);
 
-/* For rawcopy.h: a descriptor as disk_open_uncached() returns it. */
+/*
+ * Opens the chunk's file past the page cache, for reading a damaged copy
+ * (rawcopy.h). *slot gets the chunk's position in the file. Returns the
+ * descriptor, or -1 with errno set.
+ */
 int chunks_open_raw(const struct chunks *chunks, uint64_t id,
 		    struct bundle_slot *slot);
 
@@ -163,13 +191,18 @@ void chunks_each(struct chunks *chunks,
 uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 		     void (*call)(void *ctx, uint64_t id), void *ctx);
 
-/* The length of all files, as it was set or as the last walk has counted it,
- * with the changes since. These two calls do not block. */
+/*
+ * Get and set the total length of all chunk files. The value is the last one
+ * that was set or that a walk has counted, plus the changes since. These two
+ * calls do not block.
+ */
 uint64_t chunks_bytes(const struct chunks *chunks);
 void chunks_set_bytes(struct chunks *chunks, uint64_t bytes);
 
-/* Returns the directory's descriptor for disk_free_bytes(), or -1 if the disk
- * is out. The caller must not close it. */
+/*
+ * Returns the directory's descriptor for disk_free_bytes(), or -1 if the disk
+ * is out of service. The caller must not close it.
+ */
 int chunks_dir_fd(const struct chunks *chunks);
 
 #endif

@@ -1,8 +1,9 @@
-/* Writes a new file past the page cache (O_DIRECT).
+/*
+ * Writes a new file past the page cache (O_DIRECT).
  *
- * That saves the kernel a page for each 4 KiB, and displaces nothing from the
- * cache. The content is copied into a staging buffer of one huge page first: it
- * is aligned, and the disk gets one segment instead of hundreds.
+ * The kernel then allocates no page for each 4 KiB, and evicts nothing from the
+ * cache. The content is first copied into a buffer of one huge page. That
+ * buffer is aligned, and the disk gets one segment instead of hundreds.
  *
  * Calls block and may come from any thread, several at once.
  */

@@ -13,8 +13,10 @@
 
 #include "common/err.h"
 
-/* Open dir_fd/name as a directory, made (0700) and durable if absent. dir_fd
- * may be AT_FDCWD. IO, NOSPC (logged). */
+/*
+ * Opens the directory dir_fd/name. If it is absent, creates it with mode 0700
+ * and makes it durable. dir_fd may be AT_FDCWD. Errors are logged: IO, NOSPC.
+ */
 RFS_MUST_USE enum rfs_err disk_open_dir(int dir_fd, const char *name,
 					int *fd);
 
@@ -51,8 +53,11 @@ uint64_t disk_total_bytes(int fd);
  * each MiB also needs an inode. */
 uint64_t disk_free_bytes(int fd);
 bool disk_lacks_inodes(int fd);
-/* Ask before making a file or directory ahead of its use. On a full disk, such
- * a file would take an inode that a removal has just freed. */
+/*
+ * Returns true if there are enough free inodes to create a file or directory
+ * before it is needed. On a full disk, such a file would take an inode that a
+ * removal has just freed.
+ */
 bool disk_has_spare_inodes(int fd);
 
 /* Returns true if this file system frees the blocks of a removed file only

@@ -14,14 +14,17 @@
 struct disks {
 	uint32_t count;
 	struct disks_entry {
-		int fd; /* for the questions of disk.h about space */
+		/* for the functions in disk.h that measure free space */
+		int fd;
 		/* its folder in data_dir; NULL for chunk_dir */
 		const char *dir;
 		struct cow_disk cow;
 	} list[DISKS_MAX];
 };
 
-/* dir is data_dir/storaged. Its dir_fd stays borrowed, and is the first entry.
+/*
+ * Finds the file systems of the node's folders. `dir` is data_dir/storaged, and
+ * dir_fd is its descriptor, which stays borrowed and becomes the first entry.
  */
 void disks_find(struct disks *disks, const char *dir, int dir_fd);
 void disks_close(struct disks *disks);

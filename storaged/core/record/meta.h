@@ -9,28 +9,52 @@
 #include "common/filetime.h"
 #include "storaged/core/record/kv.h"
 
-/* Snapshots and the window: history.h. */
+/*
+ * Counters and settings of the "moments", the past states of the file tree that
+ * the cluster keeps (history.h). A moment is a snapshot, an undo point, or a
+ * step of the window, the recent period whose states are kept.
+ */
 struct meta_history {
-	/* The tag of the latest moment; 0 if there never was a moment. */
+	/*
+	 * The tag of the latest moment; 0 if there never was a moment. A tag is
+	 * the number that identifies a moment inside inode numbers.
+	 */
 	uint64_t last_tag;
-	/* This includes ended moments that still have undo records. */
+	/*
+	 * The number of moments, including ended ones whose saved old values
+	 * (undo records) are not deleted yet.
+	 */
 	uint64_t moment_count;
 	uint64_t snapshot_count;
 	uint64_t kept_bytes; /* bytes of chunks that only moments need */
 	int64_t window_ns;   /* the window's length; 0 if there is none */
 	int64_t step_ns;
-	int64_t since_ns; /* stamp at which the window was turned on */
-	/* The stamp of the window's next moment; 0 if nothing has changed since
-	 * the last one. */
+	int64_t since_ns; /* Log time at which the window was turned on. */
+	/*
+	 * Log time of the window's next moment; 0 if no file has changed since
+	 * the previous moment.
+	 */
 	int64_t due_ns;
-	int64_t era_ns; /* the present era: moment.h */
-	/* The cluster time of the next moment. Not used in era 0. */
+	/*
+	 * Log time at which the present era began. A new era begins when
+	 * cluster time is set back (moment.h).
+	 */
+	int64_t era_ns;
+	/*
+	 * The cluster time of the window's next moment. Not used while era_ns
+	 * is 0.
+	 */
 	int64_t due_time_ns;
-	/* Moments up to this stamp are, or were, in the default window. It is
-	 * INT64_MAX while the window is the default window, and 0 if there
-	 * never was a default window. */
+	/*
+	 * Moments up to this log time are, or were, in the default window,
+	 * which a cluster has unless the administrator sets another. INT64_MAX
+	 * while the default window is in use; 0 if it never was.
+	 */
 	int64_t default_until_ns;
-	/* Bytes of the default window's undo records (undo.h). */
+	/*
+	 * Bytes of the old record values that are saved for the default window
+	 * (undo.h).
+	 */
 	uint64_t record_bytes;
 };
 
@@ -39,10 +63,17 @@ struct meta {
 	uint64_t term;
 	uint64_t epoch;
 	int64_t ts_ns;
-	struct filetime filetime; /* as of ts_ns */
-	/* The next number for an inode or a map. Numbers are never reused. */
+	/* Converts log time to the time that users see; valid at ts_ns. */
+	struct filetime filetime;
+	/*
+	 * The next number to give to an inode or to a map of extents. Numbers
+	 * are never reused.
+	 */
 	uint64_t next_ino;
-	/* The first chunk id of the next range. Ids are never reused. */
+	/*
+	 * The first chunk id that no node has been given yet. Nodes get ids in
+	 * ranges. Ids are never reused.
+	 */
 	uint64_t next_chunk;
 	uint64_t inode_count;
 	uint64_t chunk_count;
@@ -57,28 +88,43 @@ struct meta {
 	/* The number of delegations and leases, including ended ones
 	 * that still have records. */
 	uint64_t hold_count;
-	uint64_t traits; /* The traits that any inode may have (inode.h). */
+	/* A bit mask of the traits (inode.h) that some inode may have. */
+	uint64_t traits;
 	struct meta_history history;
-	/* True if moments keep the limits of quotas (snapshot/undo.h). */
+	/*
+	 * True if a change of a quota's limits saves the old limits for
+	 * snapshots and other past states (snapshot/undo.h).
+	 */
 	bool keeps_quotas;
 	bool has_catalog; /* an object store is in use: objects/catalog.h */
-	bool bounded;	  /* the rules of bounds.h apply */
+	/*
+	 * True once the cluster uses the rules of bounds.h, which limit the
+	 * work of one log entry.
+	 */
+	bool bounded;
 	/* Quotas count the inodes below this number by the rules of
 	 * bounds.h. */
 	uint64_t recounted_below;
 };
 
-/* An empty state gives zeros. Returns VERSION for a newer format, CORRUPT, or
- * the engine's error. */
+/*
+ * Loads the meta record; an empty state gives all zeros. Returns VERSION for a
+ * newer format, CORRUPT, or the error of the key-value engine.
+ */
 RFS_MUST_USE enum rfs_err meta_load(struct kv *kv, struct meta *meta);
 void meta_save(struct kv *kv, const struct meta *meta);
 
-/* The record as it is stored; a view until the next use of kv. */
+/*
+ * Sets *image to the encoded meta record. The bytes belong to kv, and are valid
+ * until its next use.
+ */
 RFS_MUST_USE enum rfs_err meta_image(struct kv *kv, struct bytes *image);
-/* Returns VERSION for a newer format, or CORRUPT. */
+/*
+ * Decodes a stored meta record. Returns VERSION for a newer format, or CORRUPT.
+ */
 RFS_MUST_USE enum rfs_err meta_decode(struct bytes value, struct meta *meta);
 
-/* Cluster time of the last entry. */
+/* Returns the cluster time, as users see it, of the last applied log entry. */
 static inline int64_t meta_time_ns(const struct meta *meta)
 {
 	return filetime_at(meta->filetime, meta->ts_ns, meta->ts_ns);

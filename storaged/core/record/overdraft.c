@@ -1,4 +1,7 @@
-/* The records of debts, and their limits. */
+/*
+ * Stores and limits debts. A debt is the amount by which one client has
+ * exceeded a quota (overdraft.h).
+ */
 #include "storaged/core/record/overdraft.h"
 
 #include <sys/param.h>
@@ -42,7 +45,10 @@ static uint64_t decode(struct kv *kv, struct bytes value)
 	return reader_u64le(&r);
 }
 
-/* The key of the sender's debt. */
+/*
+ * Returns the key under which the debt of the command's sender is stored in
+ * this account.
+ */
 static struct bytes key_of(struct key *key, const struct apply *a,
 			   uint64_t account)
 {

@@ -1,22 +1,29 @@
-/* Overdrafts: what a quota takes beyond its limit (rule Q10, MOUNT.md).
+/*
+ * Lets a quota exceed its limit for changes that a mount has already accepted.
+ * The excess is an "overdraft" (rule Q10, MOUNT.md).
  *
  * A mount accepts a program's change if it fits into the room that a node has
  * reported, and sends the change later. The room may be gone by then. Such a
- * command has the flag COMMAND_ACCEPTED; a quota counts it, and neither refuses
- * nor delays it.
+ * command has the flag COMMAND_ACCEPTED. A quota counts the command, but
+ * neither refuses nor delays it.
  *
- * The cluster cannot check that claim. So what does not fit becomes a *debt* of
- * its sender, and with COMMAND_METERED that debt has a limit. A sender is known
- * by the label of its sessions, so a new session gains nothing. A quota forgets
- * its debts when a limit changes, and when it is overdrawn anew.
+ * The cluster cannot check that the flag is justified. So the amount that does
+ * not fit is recorded as a *debt* of the sender. With the flag COMMAND_METERED,
+ * that debt has a limit. A sender is identified by the label (client name) of
+ * its sessions, so a new session keeps the old debt. A quota forgets its debts
+ * when a limit changes. It also forgets them when its usage, once back within
+ * the limit, exceeds the limit again.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_OVERDRAFT_H
 #define RAFTFS_STORAGED_CORE_RECORD_OVERDRAFT_H
 
 #include "storaged/core/record/quota_usage.h"
 
-/* The largest debt of one metered sender in one quota. For comparison, a mount
- * has at most 256 MiB in its write caches, and 16 MiB of delegated changes. */
+/*
+ * The most that one sender of COMMAND_METERED commands may add beyond the limit
+ * of one quota. For comparison, a mount has at most 256 MiB in its write
+ * caches, and 16 MiB of unsent changes under directory delegations.
+ */
 #define OVERDRAFT_BYTES_MAX (UINT64_C(1) << 30)
 #define OVERDRAFT_FILES_MAX (UINT64_C(1) << 18)
 
@@ -24,7 +31,7 @@
  * COMMAND_METERED count as one. */
 #define OVERDRAFT_SENDERS_MAX 1024u
 
-/* These numbers are stored. */
+/* These numbers are part of stored keys, so they must not change. */
 enum overdraft_unit {
 	OVERDRAFT_BYTES = 0,
 	OVERDRAFT_FILES = 1,
@@ -35,9 +42,12 @@ enum overdraft_unit {
 void overdraft_begin(struct apply *a, struct bytes label);
 void overdraft_book(struct apply *a);
 
-/* Returns true if the command may add these files and bytes to the quota as an
- * overdraft. What does not fit is noted for overdraft_book(). Returns false if
- * the command lacks COMMAND_ACCEPTED, or its sender would owe too much. */
+/*
+ * Returns true if the command may add these files and bytes even beyond the
+ * quota's limit. overdraft_book() later records the excess as the sender's
+ * debt. Returns false if the command lacks COMMAND_ACCEPTED, or if that debt
+ * would be too large.
+ */
 RFS_MUST_USE bool overdraft_take(struct apply *a, enum quota_usage_kind kind,
 				 uint64_t number, uint64_t files,
 				 uint64_t bytes);

@@ -7,10 +7,15 @@
 #include "storaged/core/record/keys.h"
 
 #define LEDGER_IMAGE_BYTES (6 * 8)
-/* The leaving_ fields follow the image while files are leaving, or the reserved
- * fields are stored. */
+/*
+ * Size of the three leaving_ fields. They are stored after the fixed part only
+ * if they count a file or byte, or if the `reserved` fields follow.
+ */
 #define LEAVING_BYTES (3 * 8)
-/* The reserved fields come last, while there are reservations. */
+/*
+ * Size of the `reserved` fields. They are stored last, and only while they are
+ * in use.
+ */
 #define RESERVED_BYTES (4 * 8)
 #define RECORD_BYTES   (LEDGER_IMAGE_BYTES + LEAVING_BYTES + RESERVED_BYTES)
 
@@ -133,7 +138,7 @@ uint64_t quota_usage_number(struct kv *kv, const struct inode *inode)
 
 /* ---- bookings -------------------------------------------------------- */
 
-/* The share of one inode in the sums of a ledger. */
+/* What one inode adds to the usage counters of a quota. */
 struct weight {
 	uint64_t files;
 	uint64_t bytes;
@@ -266,7 +271,10 @@ static bool exceeds(uint64_t used, uint64_t more, uint64_t max)
 	return more > 0 && max > 0 && (used > max || more > max - used);
 }
 
-/* A quota that does not exist has no limits. */
+/*
+ * Loads a quota into *ledger. A quota that does not exist is returned as one
+ * without limits.
+ */
 static enum rfs_err load_limits(struct kv *kv, enum quota_usage_kind kind,
 				uint64_t number, struct quota_usage *ledger)
 {

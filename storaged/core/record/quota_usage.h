@@ -1,16 +1,18 @@
-/* Quota accounting: the limits of each quota, and its usage.
+/*
+ * Quota accounting: the limits of each quota, and its usage.
  *
- * An inode counts for at most one directory quota, whose number it carries
- * (inode.quota), and for the quota of its owner, if there is one. Whenever the
- * inode's record changes, the difference between the old and the new record is
- * booked. So the sums are exact without a hook at each command.
+ * An inode counts for at most one directory quota, whose number is in
+ * inode.quota. It also counts for the quota of its owner, if there is one.
+ * Whenever an inode's record changes, the difference between the old and the
+ * new record is added to the usage. So the sums are exact without a hook in
+ * each command.
  *
- * The bytes of an inode are those of its extents. Under the bounded rules they
- * include its extended attributes and the target of a symbolic link, once the
- * recount has passed the inode (meta.recounted_below).
+ * The bytes of an inode are those of its extents. If meta.bounded is set, its
+ * extended attributes and the target of a symbolic link count too. Older inodes
+ * are recounted in the background; meta.recounted_below shows the progress.
  *
- * A number without a record is void: its quota was cleared. Numbers of
- * directory quotas are log indexes and never used again.
+ * A quota number without a record belongs to a quota that was removed. Numbers
+ * of directory quotas are log indexes and never used again.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_QUOTA_USAGE_H
 #define RAFTFS_STORAGED_CORE_RECORD_QUOTA_USAGE_H
@@ -21,9 +23,13 @@
 #include "common/err.h"
 #include "storaged/core/apply.h"
 
-/* A command waits for the room of removed ("leaving") files only if their sums
- * changed within this time. A live mount acknowledges a removal within two
- * seconds. A dead mount keeps the files much longer. */
+/*
+ * A command that exceeds a quota may wait until removed ("leaving") files are
+ * freed. It waits only if the quota's counters of such files changed within
+ * this time. A removed file is freed once the mounts have confirmed that it is
+ * not open. A live mount confirms within two seconds; a dead mount delays it
+ * much longer.
+ */
 #define QUOTA_USAGE_PATIENCE_NS INT64_C(10000000000)
 
 enum quota_usage_kind {
@@ -45,26 +51,34 @@ struct quota_usage {
 	 * a directory quota: the number of directories whose names are not
 	 * counted yet. */
 	uint64_t uncounted;
-	/* The share of `bytes` and `files` that may soon be free: orphans that
-	 * nobody has pinned, and an upper bound for the dead extents of
-	 * remaps. */
+	/*
+	 * The share of `bytes` and `files` that may soon be free. It covers
+	 * removed files that no session has open. It also covers, as an upper
+	 * bound, extents that an unfinished change of a file (a remap) will
+	 * delete.
+	 */
 	uint64_t leaving_bytes;
 	uint64_t leaving_files;
-	int64_t leaving_ts_ns; /* stamp of the last change of those two */
-	/* Room that delegations have reserved, in addition to the used room
-	 * (reservation.h). */
+	/* Log time at which leaving_bytes or leaving_files last changed. */
+	int64_t leaving_ts_ns;
+	/*
+	 * Room that is set aside for changes under directory delegations, in
+	 * addition to the used room (reservation.h).
+	 */
 	struct quota_usage_reserved {
 		uint64_t bytes;
 		uint64_t files;
-		/* Delegations with a reservation here, including empty
-		 * reservations. */
+		/*
+		 * The number of delegations with a reservation in this quota,
+		 * even one of size 0.
+		 */
 		uint64_t hold_count;
-		/* No new reservation is granted before this stamp. */
+		/* No new reservation is granted before this log time. */
 		int64_t closed_until_ts_ns;
 	} reserved;
 };
 
-/* NOENT: there is no such quota. */
+/* Loads a quota into *ledger. Returns NOENT if there is no such quota. */
 RFS_MUST_USE enum rfs_err quota_usage_load(struct kv *kv,
 					   enum quota_usage_kind kind,
 					   uint64_t number,
@@ -79,7 +93,10 @@ RFS_MUST_USE enum rfs_err quota_usage_seek(struct kv *kv,
 					   uint64_t number,
 					   struct quota_usage *ledger);
 
-/* Is something still to be counted? */
+/*
+ * Returns true while files that are older than the quota still have to be added
+ * to its usage.
+ */
 bool quota_usage_is_counting(const struct quota_usage *ledger);
 
 /* Load the directory quota that an inode counts for. Returns NOENT if there is
@@ -97,7 +114,10 @@ uint64_t quota_usage_number(struct kv *kv, const struct inode *inode);
 void quota_usage_book_change(struct apply *a, const struct inode *inode);
 void quota_usage_book_end(struct apply *a, uint64_t ino);
 
-/* Book the inode by the bounded rules instead of the earlier ones. */
+/*
+ * Recounts an older inode in its quotas, so that its extended attributes and
+ * symlink target count too (bounds.h).
+ */
 void quota_usage_book_recount(struct apply *a, const struct inode *inode);
 
 /* Add the inode's usage to *ledger, which is not saved. */
@@ -107,8 +127,10 @@ void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
 /* The bytes that the inode needs in a quota. */
 uint64_t quota_usage_bytes(const struct meta *meta, const struct inode *inode);
 
-/* Returns OK if the quota has room for these further files and bytes beside its
- * reservations, otherwise DQUOT. */
+/*
+ * Returns OK if these additional files and bytes fit into the quota, otherwise
+ * DQUOT. Room that delegations have reserved counts as used.
+ */
 RFS_MUST_USE enum rfs_err quota_usage_room(struct kv *kv,
 					   enum quota_usage_kind kind,
 					   uint64_t number, uint64_t files,
@@ -118,9 +140,12 @@ RFS_MUST_USE enum rfs_err quota_usage_room(struct kv *kv,
 bool quota_usage_has_holds(struct kv *kv, enum quota_usage_kind kind,
 			   uint64_t number);
 
-/* As quota_usage_room(), but as if all reservations had ended and the leaving
- * files were gone. The leaving files still count if their sums have not changed
- * for QUOTA_USAGE_PATIENCE_NS before ts_ns. */
+/*
+ * Returns OK if these additional files and bytes will soon fit into the quota,
+ * otherwise DQUOT. Reserved room counts as free, and so do removed files that
+ * wait to be freed. Those files count as used if their counters have not
+ * changed for QUOTA_USAGE_PATIENCE_NS before ts_ns.
+ */
 RFS_MUST_USE enum rfs_err quota_usage_room_soon(struct kv *kv,
 						enum quota_usage_kind kind,
 						uint64_t number, uint64_t files,

@@ -1,4 +1,7 @@
-/* The records of reservations, and the price of a change. */
+/*
+ * Stores the room that each delegation has reserved in quotas, and computes how
+ * much room a change needs.
+ */
 #include "storaged/core/record/reservation.h"
 
 #include "storaged/core/auth/acl.h"
@@ -61,8 +64,11 @@ bool reservation_covers(struct kv *kv, uint64_t hold,
 	       left.files >= amount->files && left.bytes >= amount->bytes;
 }
 
-/* Advance *quota to the delegation's next reservation. *quota has kind and
- * number, as in the key. Returns false if there is none. */
+/*
+ * Advances *quota to the next quota in which the delegation `hold` has reserved
+ * room. *quota combines kind and number, as the key does. Returns false at the
+ * end.
+ */
 static bool next_quota(struct kv *kv, uint64_t hold, uint64_t *quota)
 {
 	struct bytes found, value;
@@ -94,8 +100,10 @@ bool reservation_next_hold(struct kv *kv, uint64_t *hold)
 	       key_is_any_pair(found, KEY_RESERVATION, hold, &quota);
 }
 
-/* A reservation's quota may be gone, because it ends when its directory is
- * removed. */
+/*
+ * The quota of a reservation may no longer exist, because a quota ends when its
+ * directory is removed.
+ */
 void reservation_release_all(struct kv *kv, uint64_t hold)
 {
 	struct quota_usage ledger;
@@ -138,8 +146,10 @@ static void add_both(struct reservation_price *price, uint64_t quota,
 	add(price, QUOTA_USAGE_USER, uid, files, bytes);
 }
 
-/* Removing this name may free its inode, so add empty amounts for the inode's
- * quotas. */
+/*
+ * Removing this name may free its inode. So list the inode's quotas in the
+ * price, each with 0 files and 0 bytes.
+ */
 static void add_removal(struct kv *kv, struct reservation_price *price,
 			uint64_t dir, struct bytes name)
 {

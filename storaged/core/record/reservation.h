@@ -1,9 +1,11 @@
-/* Reservations: room in a quota that only changes under one delegation (`hold`)
- * may use (session/reservations.h has the rules).
+/*
+ * Reservations: room in a quota that is set aside for the changes under one
+ * directory delegation. `hold` is the delegation's number. The rules are in
+ * session/reservations.h.
  *
- * The cluster and the holder each keep these records, and both subtract the
- * same amount for a change, its price. So a change that fits the holder's
- * reservation also fits the cluster's.
+ * The cluster and the mount that has the delegation each keep these records.
+ * Both subtract the same amount for a change, called its price. So a change
+ * that fits the mount's copy of a reservation also fits the cluster's.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_RESERVATION_H
 #define RAFTFS_STORAGED_CORE_RECORD_RESERVATION_H
@@ -13,7 +15,7 @@
 /* An amount of room in one quota. */
 struct reservation {
 	enum quota_usage_kind kind;
-	uint64_t number; /* as in struct quota_usage */
+	uint64_t number; /* The quota's number; for a user's quota, the uid. */
 	uint64_t files;
 	uint64_t bytes;
 };
@@ -39,18 +41,23 @@ bool reservation_next_hold(struct kv *kv, uint64_t *hold);
 /* Give an ending delegation's unused reservations back to their quotas. */
 void reservation_release_all(struct kv *kv, uint64_t hold);
 
-/* The most that a change adds to each quota whose usage it may change. An
- * amount is empty if the change can only free room there. */
+/*
+ * The price of a change: for each quota that the change affects, the most files
+ * and bytes that it adds. Both are 0 if the change can only free room in that
+ * quota.
+ */
 #define RESERVATION_PRICE_MAX 3u
 struct reservation_price {
 	struct reservation amounts[RESERVATION_PRICE_MAX];
 	size_t count;
-	bool grows; /* true if any amount is not empty */
+	bool grows; /* true if any amount has files or bytes above 0 */
 };
 
-/* Returns the price of a holder's command in this state. A link or rename
- * across the border of a quota is not priced, because a holder never makes
- * one. */
+/*
+ * Returns the quota room that a command under a delegation needs in this state.
+ * A link or rename from one quota into another is not priced, because a mount
+ * never makes one under a delegation.
+ */
 struct reservation_price reservation_price_of(struct kv *kv,
 					      const struct command *command);
 

@@ -1,12 +1,18 @@
-/* Reads a file's extents during a remap, in three zones: before it, in it, and
- * after it. */
+/*
+ * Reads a file's extents while a "remap" is unfinished: a move or removal of
+ * extents that takes several log entries. The file then has three zones:
+ * before, in and after the remapped range.
+ */
 #include "storaged/core/record/shown.h"
 
-/* Offsets [from, to) of the file show the map `shift` bytes further on. */
+/*
+ * File offset x in [from, to) is found at offset x + shift in the stored map of
+ * extents.
+ */
 struct zone {
 	uint64_t from;
 	uint64_t to;
-	uint64_t shift; /* modulo 2^64 */
+	uint64_t shift; /* in bytes; a negative shift wraps modulo 2^64 */
 };
 
 /* Cut the extent down to its part within [from, to). */

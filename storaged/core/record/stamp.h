@@ -1,18 +1,25 @@
-/* The times that a file gets from the stamp of a write (rule Q4, MOUNT.md).
+/*
+ * Computes a file's mtime and ctime from the "stamp" of a write: the time at
+ * which the mount accepted the write (rule Q4, MOUNT.md).
  *
- * A mount shows them before the write is committed, and the state machine sets
- * them at the commit. Both use this function, so they agree.
+ * A mount shows these times before the write is committed, and the state
+ * machine sets them at the commit. Both use this function, so they agree.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_STAMP_H
 #define RAFTFS_STORAGED_CORE_RECORD_STAMP_H
 
 #include <stdint.h>
 
-/* A stamp that is further ahead of its entry comes from a wrong clock. */
+/*
+ * If a write's stamp is more than this ahead of the time of its log entry, the
+ * mount's clock is wrong.
+ */
 #define STAMP_AHEAD_NS INT64_C(1000000000)
 
-/* A stamp older than this was delayed by an outage, because a mount otherwise
- * sends its data within 0.5 s. */
+/*
+ * If a write's stamp is older than this at the commit, an outage has delayed
+ * the write. A mount normally sends its data within 0.5 s.
+ */
 #define STAMP_LATE_NS INT64_C(1000000000)
 
 struct stamp_times {

@@ -1,5 +1,7 @@
-/* Recalls and ends exclusive holds, and decides whether a command must wait for
- * a hold or a lease. */
+/*
+ * Recalls and ends delegations, and decides whether a command must wait for
+ * another session's delegation or lease. The code calls a delegation a "hold".
+ */
 #include "storaged/core/session/delegations.h"
 
 #include <sys/param.h>
@@ -11,15 +13,23 @@
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/session_record.h"
 
-/* Stored as the holder of a fenced session's delegations. No real session has
- * this number. */
+/*
+ * Stored as the holder of a delegation whose session an administrator has ended
+ * by force (fenced). No real session has this number.
+ */
 #define FENCED (UINT64_MAX - 1)
 
-/* Until an inode gets a number from HOLD_UNUSED, the hold's rows have that
- * number a second time, with UNUSED_BASE added. */
+/*
+ * Marks inode numbers that COMMAND_HOLD_UNUSED gave to a delegation and that no
+ * inode has yet. The delegation's set of numbers contains each of them a second
+ * time, with UNUSED_BASE added.
+ */
 #define UNUSED_BASE (UINT64_C(1) << 62)
 
-/* The next exclusive hold after *hold that has not ended. */
+/*
+ * Advances *hold to the next directory or file delegation, skipping leases and
+ * ended records. Returns false at the end.
+ */
 static bool next_hold(struct kv *kv, struct hold *hold)
 {
 	while (hold_records_next(kv, hold))
@@ -41,7 +51,10 @@ bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
 
 /* --- recalling --- */
 
-/* Takes the hold from its holder, which may still have unsent changes. */
+/*
+ * Takes the delegation from its holder by force. If hold->lapses is set, the
+ * holder may still send its unsent changes later (lapsed.h).
+ */
 static void break_hold(struct apply *a, const struct hold *hold)
 {
 	if (!hold->lapses) {
@@ -52,8 +65,11 @@ static void break_hold(struct apply *a, const struct hold *hold)
 	reservation_release_all(a->kv, hold->number);
 }
 
-/* Recalls the hold. Returns false if the holder has been silent for too long
- * since an earlier recall; the hold is then broken. */
+/*
+ * Asks the holder to return the delegation. Returns false if the holder has
+ * been silent for too long since an earlier request; the delegation is then
+ * taken away by force.
+ */
 static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 {
 	if (hold->of_files) {
@@ -87,7 +103,10 @@ void delegations_enter_epoch(struct apply *a)
 	}
 }
 
-/* Advances *hold to the next hold of another session that overlaps the run. */
+/*
+ * Advances *hold to the next delegation of another session that includes an
+ * inode number in the range *run. Returns false at the end.
+ */
 static bool next_in_way(struct kv *kv, uint64_t session,
 			const struct hold_run *run, struct hold *hold)
 {
@@ -106,7 +125,10 @@ bool delegations_in_way(struct kv *kv, uint64_t session,
 	return next_in_way(kv, session, run, &other);
 }
 
-/* Like recall(), but also records a->command as a waiter. */
+/*
+ * Recalls the delegation, and returns true if it still exists. If it has
+ * `guards` set, a->command is recorded as waiting for it.
+ */
 static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 {
 	const bool lasts = recall(a, hold, wanted);
@@ -116,8 +138,10 @@ static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 	return lasts;
 }
 
-/* Recalls the holds of other sessions that overlap the run. Returns true if the
- * command must wait for one. */
+/*
+ * Recalls the delegations of other sessions that include an inode number in the
+ * range *run. Returns true if the command must wait for one of them.
+ */
 static bool claim(struct apply *a, const struct hold_run *run)
 {
 	struct hold hold = {.number = 0};
@@ -128,7 +152,11 @@ static bool claim(struct apply *a, const struct hold_run *run)
 	return found;
 }
 
-/* Like claim(), for guarding holds below a directory that the command moves. */
+/*
+ * If the command renames a directory, recalls other sessions' delegations below
+ * it that have `guards` set. Returns true if the command must wait for one of
+ * them.
+ */
 static bool claim_below(struct apply *a)
 {
 	struct hold hold = {.number = 0};
@@ -182,8 +210,11 @@ struct delegations_ask delegations_ask_of(const struct command *command)
 	return ask;
 }
 
-/* Returns true for commands that delegations_admit() lets pass. Locks and pins
- * pass because they reveal nothing about a file's content. */
+/*
+ * Returns true for commands that delegations_admit() does not check against
+ * delegations and leases. Locking, opening and closing are among them, because
+ * they reveal nothing about a file's content.
+ */
 static bool is_indifferent(enum command_op op)
 {
 	switch (op) {
@@ -193,13 +224,13 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
-	case COMMAND_ACCESSED: /* the read itself was admitted */
+	case COMMAND_ACCESSED: /* the read itself was checked */
 	case COMMAND_HOLD:     /* checked in hold_dirs.c */
 	case COMMAND_HOLD_UNUSED:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
-	case COMMAND_CLONE: /* each item is admitted separately */
+	case COMMAND_CLONE: /* each of its items is checked separately */
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 		return true;
@@ -223,7 +254,11 @@ enum rfs_err delegations_admit(struct apply *a)
 		held |= inos[i] != 0 &&
 			claim(a, &(struct hold_run){inos[i], inos[i]});
 	held |= claim_below(a);
-	/* A wait for a guard can be long, so leases are not recalled yet. */
+	/*
+	 * The wait for a broken delegation whose holder may still send changes
+	 * (guards.h) can be long. So leases are not recalled until that wait is
+	 * over.
+	 */
 	if (guards_admit(a) != RFS_ERR_OK)
 		return RFS_ERR_HELD;
 	if (a->command->op == COMMAND_COPY)
@@ -302,7 +337,7 @@ bool delegations_recall_own(struct apply *a, uint64_t ino)
 	return found;
 }
 
-/* --- numbers and parts --- */
+/* --- inode numbers and applied changes --- */
 
 enum rfs_err delegations_take_numbers(struct apply *a)
 {
@@ -421,15 +456,21 @@ bool delegations_fence(struct apply *a, uint64_t session)
 	return has_dirs;
 }
 
-/* A lease is only recalled and not ended, because the kernel may use the lent
- * attributes even after its mount has died (K6). */
+/*
+ * The session's delegations are broken, but its lease is only recalled. The
+ * kernel may use the attributes that it cached under the lease even after the
+ * mount has died (K6).
+ */
 void delegations_end_session(struct apply *a, uint64_t session)
 {
 	struct hold hold = {.number = 0};
 
 	while (a->meta.hold_count && hold_records_next(a->kv, &hold)) {
-		/* Break the overdue holds of fenced sessions here, because
-		 * perhaps no command will ever ask for their directories. */
+		/*
+		 * The holder was ended by force. recall() breaks such a
+		 * delegation once it is overdue. Do that here, because perhaps
+		 * no command will ever ask for its directories.
+		 */
 		if (hold.session == FENCED)
 			(void)recall(a, &hold, 0);
 		if (hold.session != session)
@@ -491,8 +532,11 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 		*wanted = hold.wanted;
 		return hold.number;
 	}
-	/* Also report a lapsed hold. Its holder may not know of it, if the
-	 * answer to the HOLD was lost. */
+	/*
+	 * Also report a delegation that was broken (has lapsed) but still
+	 * delays other sessions. Its holder may not know that it has the
+	 * delegation, if the answer to COMMAND_HOLD was lost.
+	 */
 	*wanted = 0;
 	return guards_find(kv, session);
 }

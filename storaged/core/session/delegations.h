@@ -33,31 +33,44 @@
 #include "common/oscillator.h"
 #include "storaged/core/apply.h"
 
-/* The most names of a directory that one HOLD command examines. */
+/*
+ * The most names of a directory that one COMMAND_HOLD, the request for a
+ * delegation, examines.
+ */
 #define DELEGATIONS_NAMES_MAX 1024u
 
-/* The result's value if a HOLD gets LOCKED only because of leases. Those leases
- * have now been recalled. */
+/*
+ * The result's value if COMMAND_HOLD fails with LOCKED only because other
+ * sessions have leases on the inodes. The command has recalled those leases.
+ */
 #define DELEGATIONS_LEASED 1u
 
 /* A directory with more names is not delegated, because its holder must know
  * all of them. A command with HOLD_TREE can ask for a higher limit. */
 #define DELEGATIONS_DIR_MAX 16384u
 
-/* A hold that has carried this many changes has saved far more time than its
- * recall costs. */
+/*
+ * A delegation under which this many changes were made has saved far more time
+ * than its recall costs.
+ */
 #define DELEGATIONS_PARTS_PAID 64u
 
-/* A holder loses a recalled hold if it sends nothing for this long, by log
- * time. */
+/*
+ * A session loses a recalled delegation if it sends nothing for this long, by
+ * log time.
+ */
 #define DELEGATIONS_SILENCE_NS INT64_C(12000000000)
 
-/* Returns how long a holder may count on a leased hold, by its raw clock (H8).
- * The time begins when the holder sends the command that makes the hold, or a
- * batch that is then applied. By log time, the cluster keeps the hold for
- * DELEGATIONS_SILENCE_NS or 7/8 of the session's life, session_ns, whichever is
- * shorter. The result leaves a margin for the rates of clocks, and 0.1 s for
- * attributes that the kernel caches. */
+/*
+ * Returns how long a mount may rely on a delegation with HOLD_LEASED, by the
+ * mount's CLOCK_MONOTONIC_RAW (H8). The time begins when the mount sends the
+ * command that makes the delegation, or a batch that is then applied.
+ *
+ * session_ns is the session's timeout. The cluster keeps the delegation for
+ * DELEGATIONS_SILENCE_NS or 7/8 of session_ns, whichever is shorter, by log
+ * time. The result leaves a margin for the rates of clocks, and 0.1 s for
+ * attributes that the kernel caches.
+ */
 static inline int64_t delegations_lease_ns(int64_t session_ns)
 {
 	const int64_t limit_ns = session_ns < DELEGATIONS_SILENCE_NS
@@ -67,12 +80,18 @@ static inline int64_t delegations_lease_ns(int64_t session_ns)
 	return oscillator_least_ns(limit_ns / 8 * 7) - INT64_C(100000000);
 }
 
-/* Call this before the first entry of a new epoch. Log time may jump there, so
- * leased holds restart their count of silence, and their sessions are
- * renewed. */
+/*
+ * Call this before the first log entry of a new clock epoch, where log time may
+ * jump. It restarts the timeout of each delegation with HOLD_LEASED, and renews
+ * its session. So the jump cannot end them early.
+ */
 void delegations_enter_epoch(struct apply *a);
 
-/* COMMAND_HOLD_NUMBERS and _RECALL: see command.h. */
+/*
+ * The first applies COMMAND_HOLD_NUMBERS, which gives a delegation numbers for
+ * new inodes. The second applies COMMAND_RECALL, which asks other sessions to
+ * return their delegations (command.h).
+ */
 enum rfs_err delegations_take_numbers(struct apply *a);
 enum rfs_err delegations_recall(struct apply *a);
 
@@ -87,15 +106,19 @@ struct delegations_ask {
 };
 struct delegations_ask delegations_ask_of(const struct command *command);
 
-/* Returns the first inode of the request that another session holds, or 0 if
- * there is none. If one is found, *recalled says whether its hold is recalled
- * already. */
+/*
+ * Returns the first inode of the request that is delegated to another session,
+ * or 0 if there is none. If one is found, *recalled says whether that
+ * delegation is recalled already.
+ */
 RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
 				       const struct delegations_ask *ask,
 				       bool *recalled);
 
-/* Returns true if a session other than `session` holds an inode number of the
- * run. */
+/*
+ * Returns true if an inode number in the range *run is delegated to a session
+ * other than `session`.
+ */
 struct hold_run;
 RFS_MUST_USE bool delegations_in_way(struct kv *kv, uint64_t session,
 				     const struct hold_run *run);
@@ -105,67 +128,94 @@ RFS_MUST_USE bool delegations_in_way(struct kv *kv, uint64_t session,
 struct hold;
 RFS_MUST_USE bool delegations_next(struct kv *kv, struct hold *hold);
 
-/* delegations_any() returns true if any exclusive hold exists.
- * delegations_older() counts only holds that began at or before the log
- * index. */
+/*
+ * delegations_any() returns true if any directory or file delegation exists.
+ * delegations_older() counts only those that began at or before the log index.
+ */
 RFS_MUST_USE bool delegations_any(struct kv *kv);
 RFS_MUST_USE bool delegations_older(struct kv *kv, uint64_t index);
 
-/* Returns OK if a->command may run. Returns HELD if it concerns an inode that
- * another session holds or leases, and recalls that hold or lease. Call it only
- * while meta.hold_count is not 0. */
+/*
+ * Returns OK if a->command may run. Returns HELD if another session has a
+ * delegation or lease on one of its inodes, and recalls that delegation or
+ * lease. Call it only while meta.hold_count is not 0.
+ */
 RFS_MUST_USE enum rfs_err delegations_admit(struct apply *a);
 
-/* Like delegations_admit(), for SET_QUOTA, which has no session and changes the
- * ctime of its directory. Returns BUSY if that directory is leased. */
+/*
+ * Decides whether COMMAND_SET_QUOTA may run; it has no session and changes the
+ * ctime of its directory. If a session has a lease on that directory, recalls
+ * the lease and returns BUSY.
+ */
 RFS_MUST_USE enum rfs_err delegations_admit_quota(struct apply *a);
 
-/* Returns OK if no other session has an exclusive hold. Otherwise recalls those
- * holds and returns BUSY. */
+/*
+ * Returns OK if no other session has a directory or file delegation. Otherwise
+ * recalls those delegations and returns BUSY.
+ */
 RFS_MUST_USE enum rfs_err delegations_need_none(struct apply *a);
 
-/* Recall a hold that has not ended, whoever has it. */
+/*
+ * Recalls the directory delegation with the number `hold`, whichever session
+ * has it. Does nothing if it has ended.
+ */
 void delegations_recall_one(struct apply *a, uint64_t hold);
 
-/* Recalls the holds of other sessions that include an inode of the lapsed hold,
- * or a directory above it. Returns true if any such hold remains. */
+/*
+ * `lapsed` is the number of a broken delegation (lapsed.h). Recalls other
+ * sessions' delegations that include one of its inodes, or a directory above
+ * them. Returns true if any such delegation remains.
+ */
 bool delegations_recall_within(struct apply *a, uint64_t lapsed);
 
 /* Recalls the directory delegations of the command's own session that include
  * the inode. Returns true if any such delegation remains. */
 bool delegations_recall_own(struct apply *a, uint64_t ino);
 
-/* Returns HOLD_LOST if the session no longer has this hold. Otherwise sets
- * *done to the number of commands that were applied under the hold. */
+/*
+ * Returns HOLD_LOST if the session does not have the delegation `hold`.
+ * Otherwise sets *done to the number of commands that were applied under that
+ * delegation.
+ */
 RFS_MUST_USE enum rfs_err delegations_check(struct kv *kv, uint64_t hold,
 					    uint64_t session, uint64_t *done);
 void delegations_did(struct apply *a, uint64_t hold, uint64_t done);
 
-/* Is the inode part of the hold? */
+/* Returns true if the delegation `hold` includes the inode number. */
 RFS_MUST_USE bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino);
 
-/* Returns true if HOLD_UNUSED gave the hold this inode number, and no inode has
- * had the number yet. Numbers are used in ascending order, so skipped numbers
- * may count as used. */
+/*
+ * Returns true if COMMAND_HOLD_UNUSED gave this inode number to the delegation
+ * `hold`, and no inode has had the number yet. Numbers are used in ascending
+ * order, so skipped numbers may count as used.
+ */
 RFS_MUST_USE bool delegations_is_unused(struct kv *kv, uint64_t hold,
 					uint64_t ino);
 void delegations_use(struct apply *a, uint64_t hold, uint64_t ino);
 
 void delegations_end(struct apply *a, uint64_t hold);
-/* Takes the hold from its holder: it lapses if it can, and otherwise ends. Does
- * nothing to a hold that has lapsed already. */
+/*
+ * Takes the delegation from its holder by force. If it has HOLD_LAPSING it
+ * "lapses": the holder may still send its changes later. Otherwise it ends.
+ * Does nothing if it has lapsed already.
+ */
 void delegations_break(struct apply *a, uint64_t hold);
-/* Call this when a part of a batch has failed; the hold then accepts no more
- * parts. A leased hold still keeps other sessions out, because its holder may
- * not hear of the failure. */
+/*
+ * Call this when a change in a batch has failed; the delegation then accepts no
+ * more changes. With HOLD_LEASED it still keeps other sessions out, because its
+ * holder may not hear of the failure.
+ */
 void delegations_fail(struct apply *a, uint64_t hold);
-/* Ends the hold if this session has it, even if the hold has failed. */
+/* Ends the delegation if this session has it, even after delegations_fail(). */
 void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session);
 void delegations_end_session(struct apply *a, uint64_t session);
 
-/* Returns the number of a hold that this session must return, or 0 if there is
- * none. A lapsed hold that the session guards counts too. *wanted becomes the
- * inode that another session wants, or 0 for no particular inode. */
+/*
+ * Returns the number of a delegation that this session must return, or 0 if
+ * there is none. A broken delegation counts too if it still delays others on
+ * this session's behalf (guards.h). *wanted becomes the inode that another
+ * session wants, or 0 for no particular inode.
+ */
 RFS_MUST_USE uint64_t delegations_recalled(struct kv *kv, uint64_t session,
 					   uint64_t *wanted);
 

@@ -1,23 +1,35 @@
-/* Records of mounts' expired sessions, whose recorded answers are kept (rule
- * F34, STORAGE.md).
+/*
+ * Remembers the expired sessions of mounts, so that the cluster can keep the
+ * recorded answers to their commands (rule F34, STORAGE.md).
  *
- * A mount that returns after an outage repeats its commands in flight. It then
- * gets the first answer, or learns that the command never happened. So it can
- * send that data again in its next session, and no append happens twice.
+ * A mount that returns after an outage repeats its unanswered commands. For
+ * each, it gets the original answer, or learns that the command was never
+ * applied. So it can send the missing data again in its next session, and no
+ * append happens twice.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_EXPIRED_H
 #define RAFTFS_STORAGED_CORE_SESSION_EXPIRED_H
 
 #include "storaged/core/session/session_record.h"
 
-/* Beyond this number, the session that expired first is forgotten. */
+/*
+ * The most expired sessions that are remembered. Beyond this number, the
+ * session that expired first is forgotten.
+ */
 #define EXPIRED_MAX 1024u
 
 struct expired {
 	uint64_t ended_index;
-	/* log index of its last command, or of its opening */
+	/*
+	 * Log index of the session's last command, or of its opening if it sent
+	 * none.
+	 */
 	uint64_t last_index;
-	uint64_t floor;	    /* as in struct session */
+	/*
+	 * The client has received the answers to all commands with sequence
+	 * numbers below this.
+	 */
+	uint64_t floor;
 	struct bytes label; /* points into kv, like a value of kv_get() */
 };
 

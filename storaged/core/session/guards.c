@@ -1,19 +1,26 @@
-/* Compares commands with the guarded inodes, and keeps the waiters' records. */
+/*
+ * Makes commands wait if they would change inodes of a broken delegation whose
+ * holder may still send changes (guards.h). Also records which sessions wait.
+ */
 #include "storaged/core/session/guards.h"
 
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/session_record.h"
 
-/* A waiter's record is a KEY_CHANGER record, so that it is removed with the
- * delegation. In place of an inode number, its key has the session plus
- * WAITER_BASE. Inode numbers are smaller. */
+/*
+ * A waiting session's record has the key kind KEY_CHANGER, so that it is
+ * removed together with the delegation. In place of an inode number, its key
+ * has the session plus WAITER_BASE. Inode numbers are smaller.
+ */
 #define WAITER_BASE  (UINT64_C(1) << 63)
 #define WAITER_BYTES 24u
 
 /* --- waiters --- */
 
-/* The record of one session: an item for each inode that it waits for. */
+/*
+ * The record of one waiting session: an item for each inode that it waits for.
+ */
 struct waits {
 	uint64_t session;
 	uint32_t count;
@@ -125,8 +132,10 @@ bool guards_next_waiter(struct kv *kv, uint64_t hold, int64_t now_ts_ns,
 
 /* --- guards --- */
 
-/* Advances *guard to the next delegation that a session other than `session`
- * guards. */
+/*
+ * Advances *guard to the next broken (lapsed) delegation that delays changes on
+ * behalf of a session other than `session`. Returns false at the end.
+ */
 static bool next_guard(struct kv *kv, uint64_t session, struct lapsed *guard)
 {
 	while (lapsed_next(kv, guard))
@@ -142,10 +151,12 @@ static enum rfs_err wait_for(struct apply *a, const struct lapsed *guard,
 	return RFS_ERR_HELD;
 }
 
-/* Returns the inodes for which a->command must wait if they are guarded. An
- * open(2) with O_CREAT of an existing file only reads. A file delegation
- * changes nothing yet, but its mount would show data that cannot be committed
- * (Q5). */
+/*
+ * Returns the inodes that a->command would change, and so must wait for if a
+ * broken delegation guards them. An open(2) with O_CREAT of an existing file
+ * only reads. A request for a file delegation counts as a change, because its
+ * mount would then show data that cannot be committed (Q5).
+ */
 static struct lapsed_subjects changed_by(const struct apply *a)
 {
 	const enum command_op op = a->command->op;

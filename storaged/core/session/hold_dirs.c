@@ -1,4 +1,7 @@
-/* Checks a directory, adds it to a hold, and walks on from there. */
+/*
+ * Adds a directory to a delegation ("hold") after checking that it may be
+ * taken. Then walks the tree to add nearby directories too.
+ */
 #include "storaged/core/session/hold_dirs.h"
 
 #include <stdlib.h>
@@ -18,7 +21,7 @@
 #include "storaged/core/tree/namespace.h"
 
 #define RUNS_MAX     (DELEGATIONS_NAMES_MAX + 1)
-#define OLD_RUNS_MAX 128u   /* the limit without HOLD_TREE */
+#define OLD_RUNS_MAX 128u   /* replaces RUNS_MAX without HOLD_TREE */
 #define LOOKS_MAX    16384u /* the most names that one walk reads */
 
 static bool has_trait(const struct apply *a, enum hold_trait trait)
@@ -28,11 +31,17 @@ static bool has_trait(const struct apply *a, enum hold_trait trait)
 
 /* --- one directory --- */
 
-/* A directory, and those of its files that one step takes. */
+/*
+ * The inode numbers that one command adds to a delegation, as ranges ("runs"):
+ * a directory and some or all of its files.
+ */
 struct takings {
 	struct hold_run runs[RUNS_MAX];
 	size_t count;
-	uint64_t cookie; /* cookie of the last name taken; 0 if none is left */
+	/*
+	 * Readdir position of the last name taken; 0 if all names were taken.
+	 */
+	uint64_t cookie;
 };
 
 /* Finds the directory's next name after *cookie, and advances *cookie to it. */
@@ -48,7 +57,10 @@ static bool next_name(struct kv *kv, uint64_t dir, uint64_t *cookie,
 	       dirent_decode(kv, value, place, &name) == RFS_ERR_OK;
 }
 
-/* Returns false if the file would need more than runs_max runs. */
+/*
+ * Adds the file's inode number to *takings. Returns false if that would need
+ * more than runs_max ranges.
+ */
 static bool add_file(struct takings *takings, uint64_t ino, size_t runs_max)
 {
 	struct hold_run *last = &takings->runs[takings->count - 1];
@@ -94,10 +106,12 @@ static int compare_runs(const void *a, const void *b)
 	return (left->first > right->first) - (left->first < right->first);
 }
 
-/* Like gather_names(), but also sorts and merges the runs. The order of names
- * scatters adjacent inode numbers, and each run costs a search in every hold.
- * A command without HOLD_WALK keeps the order of names, because that order
- * decides what the command recalls. */
+/*
+ * Collects the inode numbers of the directory and its files, then sorts and
+ * merges the ranges. Directory order scatters adjacent numbers, and each range
+ * costs a search in every delegation. A command without HOLD_WALK keeps
+ * directory order, because that order decides what the command recalls.
+ */
 static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 		   struct takings *takings)
 {
@@ -116,9 +130,11 @@ static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 	takings->count = last + 1;
 }
 
-/* Returns true if another session holds or guards any of the inodes. That hold
- * is not recalled: a delegation only pays for a session that works alone in the
- * directory. */
+/*
+ * Returns true if another session's delegation includes any of the inodes, even
+ * a broken one that still guards them. That delegation is not recalled: a
+ * delegation only pays for a session that works alone in the directory.
+ */
 static bool is_taken(struct apply *a, const struct takings *takings)
 {
 	for (size_t i = 0; i < takings->count; i++)
@@ -139,8 +155,10 @@ static void add_to_hold(struct apply *a, uint64_t hold, const struct inode *dir,
 		(void)hold_records_add(a, hold, takings->runs[i]);
 }
 
-/* The owner needs no write permission, because the owner could add it with
- * chmod. */
+/*
+ * The directory's owner needs no write permission, because the owner could add
+ * it with chmod.
+ */
 enum rfs_err hold_dirs_permit(struct kv *kv, const struct command_user *user,
 			      const struct inode *dir)
 {
@@ -219,14 +237,17 @@ struct walk {
 	bool only_recalls;
 	uint64_t names_left;
 	uint32_t looks_left;
-	/* also search below directories that are held already */
+	/* also search below directories that the delegation has already */
 	bool is_thorough;
-	/* the walk met a directory that another session holds */
+	/* the walk met a directory that is delegated to another session */
 	bool has_neighbour;
 };
 
-/* Takes one directory ahead, if possible. If it is leased, the lease is only
- * recalled, so that a later entry can take the directory. */
+/*
+ * Adds a directory to the delegation before a program needs it ("ahead"), if
+ * possible. If another session has a lease there, the lease is only recalled,
+ * so that a later log entry can take the directory.
+ */
 static void take_ahead(struct walk *walk, const struct inode *dir)
 {
 	struct apply *a = walk->a;
@@ -266,9 +287,11 @@ static bool may_enter(struct walk *walk, uint64_t ino, struct inode *dir)
 	       hold_dirs_permit(a->kv, &a->command->user, dir) == RFS_ERR_OK;
 }
 
-/* Takes the directories below `top`, depth first, so that the limit leaves few
- * subtrees incomplete. The subtree `done` is skipped, because the walk has been
- * there. */
+/*
+ * Adds the directories below `top` to the delegation. The walk is depth first,
+ * so that few subtrees are incomplete when it reaches its limit. The subtree
+ * `done` is skipped, because the walk has been there.
+ */
 static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 {
 	struct level {
@@ -297,8 +320,11 @@ static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 	}
 }
 
-/* The removal of a tree ends with a change of the tree's parent. The parent is
- * not taken, but its lease is recalled together with the others. */
+/*
+ * A program that removes the tree `top` will finally change the tree's parent.
+ * The parent is not added to the delegation, but leases on it are recalled
+ * together with those in the tree.
+ */
 static void free_parent(struct walk *walk, const struct inode *top)
 {
 	const struct hold_run parent = {top->parent, top->parent};
@@ -309,9 +335,11 @@ static void free_parent(struct walk *walk, const struct inode *top)
 		leases_let_pass(walk->a, &parent, 1);
 }
 
-/* Walks upwards from dir, and takes the subtrees on the way. Once the walk has
- * met another session's hold it takes no more ancestors, because that session's
- * paths lead through them. */
+/*
+ * Walks upwards from dir, and adds each ancestor and its subtrees to the
+ * delegation. After meeting another session's delegation it adds no more
+ * ancestors, because that session's paths lead through them.
+ */
 static void climb(struct walk *walk, struct inode dir)
 {
 	const struct command_reach reach = command_reach(walk->a->command);
@@ -330,8 +358,11 @@ static void climb(struct walk *walk, struct inode dir)
 	}
 }
 
-/* Takes the directories ahead in two rounds. Only the second searches below
- * held directories, because most of what lies there is held already. */
+/*
+ * Adds the directories around `dir` to the delegation, in two rounds. Only the
+ * second round searches below directories that the delegation has already,
+ * because it probably has most of those subtrees too.
+ */
 static void take_around(struct apply *a, uint64_t hold, const struct inode *dir,
 			bool only_recalls)
 {
@@ -358,8 +389,10 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	const struct command *command = a->command;
 	uint64_t done;
 
-	/* Only a holder with HOLD_RESERVING can handle quotas and default
-	 * ACLs. */
+	/*
+	 * Only a mount that sets HOLD_RESERVING can handle quotas and default
+	 * ACLs under a delegation.
+	 */
 	if (!has_trait(a, HOLD_RESERVING) &&
 	    (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
 	     dir->size_bytes > DELEGATIONS_DIR_MAX))
@@ -373,9 +406,11 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 			       : RFS_ERR_OK;
 }
 
-/* Checks for other holds and leases. With HOLD_TREE the command waits for
- * leases like a change, so nobody gets a new lease on these inodes meanwhile
- * (K16). */
+/*
+ * Checks whether other sessions have delegations or leases on these inodes.
+ * With HOLD_TREE the command waits for leases as a change does, so nobody gets
+ * a new lease on these inodes meanwhile (K16).
+ */
 static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 {
 	const bool is_locked = is_taken(a, takings);

@@ -1,4 +1,8 @@
-/* Keeps each ancestor of a held directory either held or recorded. */
+/*
+ * Records the ancestors of delegated directories, so that a rename of an
+ * ancestor is noticed. An ancestor that is itself in the delegation needs no
+ * such record.
+ */
 #include "storaged/core/session/hold_paths.h"
 
 #include "storaged/core/record/dirent.h"
@@ -27,8 +31,11 @@ void hold_paths_add(struct apply *a, uint64_t hold, const struct inode *dir)
 	}
 }
 
-/* Records the new ancestors if `moved` is in or above the hold. Returns true if
- * a session other than the holder made that move. */
+/*
+ * If the directory `moved` is in or above the delegation `hold`, records its
+ * new ancestors. Returns true if a session other than the holder made that
+ * move.
+ */
 static bool follow_hold(struct apply *a, const struct inode *moved,
 			uint64_t hold, uint64_t holder, bool guards)
 {

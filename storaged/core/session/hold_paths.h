@@ -1,23 +1,29 @@
-/* Tracks the directories above a delegation. No late batch is applied after
- * another session has moved one of them (rule H13, MOUNT.md).
+/*
+ * Tracks the directories above a directory delegation. A mount that has lost
+ * its delegation may normally still send its changes late. The cluster refuses
+ * them if another session has moved one of those directories (rule H13,
+ * MOUNT.md).
  *
  * Moving a directory moves everything below it. So another session's move of
- * any ancestor counts like the move of a held directory. A rename cannot afford
- * to search its subtree, so each delegation with HOLD_WHOLE records its
- * ancestors. They are rows at HOLD_PATH_BASE, for up to RENAME_LEVELS_MAX
- * levels.
+ * any ancestor counts like the move of a delegated directory. A rename cannot
+ * afford to search its subtree, so each delegation with HOLD_WHOLE records its
+ * ancestors, up to RENAME_LEVELS_MAX levels. They are stored among its inode
+ * numbers, with HOLD_PATH_BASE added.
  *
  * Such a move waits only for a delegation with HOLD_GUARDING. It never waits
- * inside a batch, because two holders could wait for each other. A move that
- * does not wait recalls the delegation, so a holder that still answers sends
- * its changes as usual.
+ * inside a batch of delegated changes, because two holders could wait for each
+ * other. A move that does not wait recalls the delegation, so a holder that
+ * still answers sends its changes as usual.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_PATHS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_PATHS_H
 
 #include "storaged/core/apply.h"
 
-/* Records the ancestors of a directory that the hold takes. */
+/*
+ * Records the ancestors of a directory that is being added to the delegation
+ * `hold`.
+ */
 void hold_paths_add(struct apply *a, uint64_t hold, const struct inode *dir);
 
 /* Call this after each command that succeeded. If the command moved a

@@ -1,14 +1,20 @@
-/* Encodes holds, and keeps their rows sorted and free of overlaps. */
+/*
+ * Stores delegations and leases ("holds"). Each has a set of inode numbers,
+ * kept as sorted ranges ("rows") that never overlap.
+ */
 #include "storaged/core/session/hold_records.h"
 
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 
-#define REAP_BUSY   16u /* rows that one entry removes */
+/*
+ * The most records of an ended delegation or lease that one log entry removes.
+ */
+#define REAP_BUSY   16u
 #define HOLD_BYTES  33u
 #define BEGAN_BYTES 8u /* appended unless began_file_ns is 0 */
 
-/* Bits of the record. */
+/* Bits of the flags byte in a stored struct hold. */
 #define RECALLED 1u
 #define LEASED	 2u
 #define FAILED	 4u
@@ -123,8 +129,10 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 	       run.first <= wanted->last;
 }
 
-/* Returns true if an inode number of `other`, plus `base`, is in a row of
- * `hold`. */
+/*
+ * Returns true if the delegation `other` has an inode number n such that the
+ * delegation `hold` has n + base.
+ */
 static bool meet_from(struct kv *kv, uint64_t hold, uint64_t base,
 		      uint64_t other)
 {
@@ -190,7 +198,10 @@ static void delete_row(struct apply *a, uint64_t hold, struct hold_run run)
 	kv_del(a->kv, key_pair(&key, KEY_HELD, hold, run.last));
 }
 
-/* Rows never overlap, and adjacent rows are merged. */
+/*
+ * Each stored row is a range of inode numbers. Rows that the new range overlaps
+ * or touches are merged with it.
+ */
 int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run)
 {
 	struct hold_run next;
@@ -243,8 +254,11 @@ static bool is_over(const struct apply *a, const struct hold *hold)
 		a->ts_ns - hold->heard_ts_ns > HOLD_WRITER_SILENCE_NS);
 }
 
-/* Removes one KEY_CHANGER record (lapsed.c, guards.c). Returns false if the
- * hold has none. */
+/*
+ * Removes one of the delegation's KEY_CHANGER records, which name sessions that
+ * changed or wait for its inodes (lapsed.c, guards.c). Returns false if none is
+ * left.
+ */
 static bool delete_changer(struct apply *a, uint64_t hold)
 {
 	struct bytes found, value;

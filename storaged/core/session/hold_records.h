@@ -1,34 +1,58 @@
-/* The records of holds, which are exclusive (delegations.h) or shared
- * (leases.h): one record for each hold, and one row for each range of inode
- * numbers in it. A waiting writer (leases.h) has the same records. */
+/*
+ * Stores "holds": a session's rights to a set of inodes. A hold is either a
+ * delegation, which is exclusive (delegations.h), or a lease, which is shared
+ * (leases.h). Each hold has one main record, and one "row" for each range of
+ * inode numbers in it. A session that waits to change leased inodes (a "waiting
+ * writer") is stored in the same form.
+ */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_RECORDS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_RECORDS_H
 
 #include "storaged/core/apply.h"
 
-#define HOLD_ENDED 0u /* stored in place of the session */
+#define HOLD_ENDED 0u /* Stored in hold.session once the hold has ended. */
 
 struct hold {
 	uint64_t number; /* log index of the entry that made the hold */
 	uint64_t session;
 	bool shared; /* it is a lease: other sessions may read */
-	/* A lease whose recall records the waiting writer; see leases.h. */
+	/*
+	 * For a lease: a command that must wait for it is recorded as a waiting
+	 * writer, which has priority over new leases (leases.h).
+	 */
 	bool yields;
-	/* A file delegation: exclusive, but recalled and broken like a
-	 * lease. */
+	/*
+	 * True for a delegation of single files. It is exclusive, but is
+	 * recalled and broken as a lease is.
+	 */
 	bool of_files;
-	bool waits; /* the record is a waiting writer, not a hold */
+	/*
+	 * True if the record is no right, but lists the leased inodes that the
+	 * session waits to change.
+	 */
+	bool waits;
 	bool recalled;
-	/* An exclusive hold that lasts at least delegations_lease_ns(). */
+	/*
+	 * True for a delegation that is guaranteed to last at least
+	 * delegations_lease_ns().
+	 */
 	bool leased;
-	/* A leased hold that lapses when it is broken, instead of ending
-	 * (lapsed.h). */
+	/*
+	 * True if the holder may still send its changes after the cluster has
+	 * broken the delegation. The delegation then "lapses" instead of ending
+	 * (lapsed.h). Implies `leased`.
+	 */
 	bool lapses;
-	/* From HOLD_WHOLE: after a lapse, any change by another session
-	 * refuses all late batches. Implies `lapses`. */
+	/*
+	 * From HOLD_WHOLE: after a lapse, one change by another session to any
+	 * of its inodes makes the cluster refuse all the holder's late changes.
+	 * Implies `lapses`.
+	 */
 	bool is_whole;
-	/* From HOLD_GUARDING: after a lapse, changes by other sessions wait.
-	 * Implies is_whole. */
+	/*
+	 * From HOLD_GUARDING: after a lapse, other sessions' changes to its
+	 * inodes wait for the holder's late changes. Implies is_whole.
+	 */
 	bool guards;
 	bool failed;
 	/* The cluster time at which a hold with is_whole began; 0 if it was not
@@ -37,8 +61,11 @@ struct hold {
 	/* The inode for which the hold was recalled; 0 means the whole hold. */
 	uint64_t wanted;
 	union {
-		/* The stamp of the recall, or of the holder's last batch. For a
-		 * waiting writer, the stamp of its last attempt. */
+		/*
+		 * Log time of the recall, or of the holder's last batch of
+		 * changes. If `waits` is set: log time of the session's last
+		 * attempt.
+		 */
 		int64_t heard_ts_ns;
 		/* If `shared` or of_files: the log index of the recall. */
 		uint64_t recall_index;
@@ -46,13 +73,18 @@ struct hold {
 	union {
 		/* number of commands applied under the hold */
 		uint64_t done;
-		/* If `shared` or of_files: the number of rows. */
+		/*
+		 * If `shared` or of_files: the number of stored ranges of inode
+		 * numbers.
+		 */
 		uint64_t row_count;
 	};
 };
 
-/* A waiting writer has given up if it does not try again for this long, by log
- * time. */
+/*
+ * A session that waits to change leased inodes counts as having given up if it
+ * does not try again for this long, by log time.
+ */
 #define HOLD_WRITER_SILENCE_NS INT64_C(12000000000)
 
 static inline bool hold_is_exclusive(const struct hold *hold)
@@ -68,19 +100,27 @@ struct hold_run {
 
 void hold_records_save(struct apply *a, const struct hold *hold);
 
-/* Replaces *hold with the next hold by number; start with number 0. Returns
- * false at the end. */
+/*
+ * Replaces *hold with the next delegation or lease by number; start with number
+ * 0. Returns false at the end.
+ */
 bool hold_records_next(struct kv *kv, struct hold *hold);
 bool hold_records_find(struct kv *kv, uint64_t number, struct hold *hold);
 
-/* Finds the hold's first row that ends at or after ino. */
+/*
+ * Sets *run to the hold's first range of inode numbers that ends at or after
+ * ino. Returns false if there is none.
+ */
 bool hold_records_run(struct kv *kv, uint64_t hold, uint64_t ino,
 		      struct hold_run *run);
 bool hold_records_overlap(struct kv *kv, uint64_t hold,
 			  const struct hold_run *wanted);
 
-/* A directory above a delegation is stored in the rows as its inode number plus
- * HOLD_PATH_BASE (hold_paths.h). Inode numbers are smaller. */
+/*
+ * A directory above a delegation is stored among the delegation's inode
+ * numbers, with HOLD_PATH_BASE added (hold_paths.h). Real inode numbers are
+ * smaller.
+ */
 #define HOLD_PATH_BASE (UINT64_C(1) << 61)
 
 /* Returns true if the hold `other` includes an inode of `hold`, or a directory
@@ -92,15 +132,19 @@ bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other);
 uint64_t hold_records_moved_above(struct kv *kv, uint64_t hold,
 				  const struct command *command);
 
-/* Both return the change in the hold's number of rows, which may be
- * negative. */
+/*
+ * Add a range of inode numbers to a delegation or lease, or remove it. Both
+ * return the change in the number of stored ranges, which may be negative.
+ */
 int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run);
 int64_t hold_records_remove(struct apply *a, uint64_t hold,
 			    struct hold_run run);
 
-/* The rows of an ended hold stay until hold_records_reap() has removed them, a
- * few with each entry. hold_records_reap() also removes waiting writers that
- * have given up. */
+/*
+ * hold_records_end() only marks a delegation or lease as ended.
+ * hold_records_reap() removes its records later, a few with each log entry. It
+ * also removes the records of waiting writers that have given up.
+ */
 void hold_records_end(struct apply *a, uint64_t hold);
 void hold_records_reap(struct apply *a);
 

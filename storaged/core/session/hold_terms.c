@@ -1,4 +1,7 @@
-/* Encoding and decoding the terms of a held directory. */
+/*
+ * Encodes and decodes the quota and extended attributes ("terms") of a
+ * delegated inode, for the mount that has the delegation.
+ */
 #include "storaged/core/session/hold_terms.h"
 
 #include <stdlib.h>
@@ -9,7 +12,10 @@
 #include "storaged/core/record/quota_usage.h"
 
 #define HEAD_BYTES 17u
-/* The two length fields of an attribute, whose name has at least one byte. */
+/*
+ * Bytes of the two length fields of an encoded extended attribute. Its name has
+ * at least one byte, which bounds the size of the encoding.
+ */
 #define LENGTHS_BYTES 5u
 
 struct encoding {

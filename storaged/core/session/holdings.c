@@ -1,4 +1,7 @@
-/* Joins the records of locks, pins and owners with their notes. */
+/*
+ * Lists locks, open deleted files and directory owners. Adds what the clients
+ * have reported about the processes behind them (notes.h).
+ */
 #include "storaged/core/session/holdings.h"
 
 #include <sys/param.h>
@@ -36,9 +39,12 @@ static enum holding_kind kind_of(const struct lock *lock)
 	return lock->kind == LOCK_FILE ? HOLDING_FLOCK : HOLDING_RANGE;
 }
 
-/* Returns how long the claim has been held or has waited, or -1 if unknown.
- * `waits` is the claim's present state; it may have been granted since the
- * note. */
+/*
+ * A note is a client's report on a file, with a claim for each lock or open.
+ * Returns how long the claim has been held or has waited, in ns, or -1 if
+ * unknown. `waits` is the claim's present state; the lock may have been granted
+ * since the note.
+ */
 static int64_t age_ns_of(const struct holdings *list, const struct note *note,
 			 const struct claim *claim, bool waits)
 {
@@ -50,8 +56,11 @@ static int64_t age_ns_of(const struct holdings *list, const struct note *note,
 	       (note->head.now_sec - claim->since_sec) * NS_PER_SEC;
 }
 
-/* Reports each claim of the note. `model` supplies the file and the session. If
- * `model` waits, all claims are reported as waiting. */
+/*
+ * Reports each lock or open ("claim") that a client has listed in its note
+ * about a file. `model` supplies the file and the session. If `model` waits,
+ * all claims are reported as waiting.
+ */
 static void give_claims(struct holdings *list, const struct holding *model,
 			const struct note *note)
 {
@@ -105,8 +114,11 @@ static void give_delegated(struct holdings *list, const struct inode *inode,
 		give_claims(list, &model, &note);
 }
 
-/* Finds the note's claim for this lock. An owner may hold one range and wait
- * for another, so a claim in the same state is preferred. */
+/*
+ * Finds this lock among those that the client has described in its note. An
+ * owner may hold one range and wait for another, so an entry that is held or
+ * waiting like `lock` is preferred.
+ */
 static bool find_claim(const struct note *note, const struct lock *lock,
 		       struct claim *found)
 {
@@ -185,8 +197,11 @@ struct delegation {
 	uint64_t ino; /* the inode that is shown for the whole delegation */
 };
 
-/* Returns an inode that can stand for the hold. The lowest number is a
- * directory, unless older files were moved into the hold's directories. */
+/*
+ * Returns an inode to show for the whole delegation: its lowest existing inode
+ * number. That is a directory, unless older files were moved into the delegated
+ * directories.
+ */
 static uint64_t first_inode(struct kv *kv, uint64_t hold)
 {
 	struct hold_run run = {0, 0};
@@ -223,7 +238,10 @@ static bool is_among(uint64_t ino, const uint64_t *inos, size_t count)
 	return false;
 }
 
-/* Reports the waiters, and the holder at each inode that they wait for. */
+/*
+ * Reports the sessions that wait for the delegation. Also reports its holder,
+ * once for each inode that they wait for.
+ */
 static void give_delegation(struct holdings *list, const struct delegation *d,
 			    uint64_t only_ino)
 {
@@ -248,8 +266,10 @@ static void give_delegation(struct holdings *list, const struct delegation *d,
 		give_changes(list, d->ino, d->holder, d->age_ns, false);
 }
 
-/* Lists the delegations that are recalled or that guard. Other delegations
- * delay nobody. */
+/*
+ * Lists the directory delegations that delay others: those that are recalled,
+ * and broken ones that still guard their inodes (guards.h).
+ */
 static void give_delegations(struct holdings *list, uint64_t only_ino)
 {
 	struct lapsed lapsed = {.number = 0};
@@ -289,7 +309,7 @@ void holdings_of(struct holdings *list, uint64_t ino)
 	give_delegations(list, ino);
 }
 
-/* --- all of them; each step returns false after the last record --- */
+/* --- listing everything; a step returns false after the last record --- */
 
 static bool step_inodes(struct holdings *list, struct holdings_cursor *cursor,
 			enum key_kind kind)

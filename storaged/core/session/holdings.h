@@ -1,7 +1,10 @@
-/* Lists what sessions hold or wait for: locks, deleted files and directories.
+/*
+ * Lists what sessions hold or wait for: locks, open deleted files, and
+ * directories.
  *
- * The records say what is held, and notes (notes.h) say by which process. Under
- * a lock delegation, the note is the only source.
+ * The cluster's records say what is held. The clients' reports, called notes
+ * (notes.h), say by which process. If a mount manages a file's locks itself (a
+ * lock delegation), its note is the only source.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLDINGS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLDINGS_H
@@ -13,7 +16,10 @@
 enum holding_kind {
 	HOLDING_RANGE = 0,
 	HOLDING_FLOCK = 1,
-	HOLDING_DELEGATION = 2, /* a lock delegation without a note */
+	/*
+	 * A mount manages the file's locks itself, and has not reported them.
+	 */
+	HOLDING_DELEGATION = 2,
 	HOLDING_DELETED = 3,
 	HOLDING_OWNER = 4,
 	HOLDING_CHANGES = 5, /* a directory delegation that keeps others out */
@@ -36,7 +42,10 @@ struct holdings {
 	void (*each)(void *ctx, const struct holding *holding);
 	void *ctx;
 	uint32_t work; /* count of records read and holdings reported */
-	/* The session with the last lock delegation that was listed. */
+	/*
+	 * Of the lock delegations listed so far, the session that has the last
+	 * one.
+	 */
 	uint64_t borrower;
 };
 
@@ -49,8 +58,10 @@ struct holdings_cursor {
 	uint64_t second;
 };
 
-/* Lists the locks and the owner of one inode, and the changes that wait for
- * it. */
+/*
+ * Lists the locks of one inode, the mount that owns it (-o exclusive), and the
+ * changes that wait there for a delegation.
+ */
 void holdings_of(struct holdings *list, uint64_t ino);
 
 /* Continues the listing of all holdings, file by file, until list->work reaches
@@ -58,8 +69,10 @@ void holdings_of(struct holdings *list, uint64_t ino);
 bool holdings_go_on(struct holdings *list, struct holdings_cursor *cursor,
 		    uint32_t work_max);
 
-/* Returns true if the session has a lock, a lock delegation, a pin or a
- * guard. */
+/*
+ * Returns true if the session has a lock, a lock delegation, an open file that
+ * the cluster keeps for it (a pin), or a broken delegation that delays others.
+ */
 bool holdings_any(struct kv *kv, uint64_t session);
 
 #endif

@@ -1,4 +1,7 @@
-/* Keeps some entries of this history, and compares a client's past with them.
+/*
+ * Remembers selected entries of this node's log ("landmarks"). Compares the
+ * latest entry that a client has seen with them, to detect a client that has
+ * used another log.
  */
 #include "storaged/core/session/landmarks.h"
 
@@ -56,8 +59,11 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 
 	if (!agree(seen, landmarks->latest))
 		return false;
-	/* Check the newest landmarks first. If one at or before `seen` agrees
-	 * with it, all earlier ones agree too. */
+	/*
+	 * Compare with the remembered log entries, newest first. If one at or
+	 * before `seen` can be in the same log as `seen`, all earlier ones can
+	 * too.
+	 */
 	for (uint64_t i = 1; i <= count; i++) {
 		const struct log_point point =
 			landmarks->points[(landmarks->added_count - i) %
@@ -71,8 +77,10 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 	return true;
 }
 
-/* A node that is not current answers UNSURE, because its own log may be the one
- * that will be given up (E7). */
+/*
+ * Without is_current, a mismatch gives only UNSURE. This node may be out of
+ * date, and its own log may be the one that will be given up (E7).
+ */
 enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
 				       const struct landmarks_claim *claim,
 				       uint64_t applied_index, bool is_current)

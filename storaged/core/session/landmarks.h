@@ -1,12 +1,15 @@
-/* Decides whether a client has used another cluster, or another history of this
- * one (rule M10, MOUNT.md). Its inode numbers would mean other files here.
+/*
+ * Decides whether a client has used another cluster, or another history of this
+ * one (rule M10, MOUNT.md). Such a client's inode numbers would mean other
+ * files here.
  *
- * A client names the lineage and the latest entry of which a node has told it.
- * A new cluster, a rescue and a recovery from the bucket have a new lineage. A
- * cluster that went back to disk images keeps its lineage, so the node compares
- * the entry with *landmarks*: entries of its own history. Index, term and stamp
- * rise together in one log (I4). A history that went back continues in a new
- * term, so the entries on both sides of each change of term are landmarks.
+ * A client sends the "lineage", the random number that identifies its cluster,
+ * and the latest log entry that it has heard of. A new cluster, a rescue and a
+ * recovery from the bucket get a new lineage. A cluster that was restored from
+ * disk images keeps its lineage. So the node also compares the client's entry
+ * with *landmarks*: selected entries of its own log. In one log, index, term
+ * and time rise together (I4). A restored cluster continues in a new term, so
+ * the entries on both sides of each change of term are the landmarks.
  *
  * A client of an older release sends neither lineage nor entry. It counts as
  * another cluster's client if it names a session or a log index that this
@@ -21,13 +24,21 @@
 #include "common/log_point.h"
 
 #define LANDMARKS_MAX 256u
-/* Only this many log indexes are checked for sessions. Clients of a previous
- * cluster appear only while the new cluster is young. */
+/*
+ * A session's number is the log index that opened it. Only for indexes below
+ * this does the node remember whether they opened a session. That is enough,
+ * because clients of a previous cluster appear only while the new cluster is
+ * young.
+ */
 #define LANDMARKS_SESSION_INDEXES (1u << 20)
 
 /* Initially all zero. */
 struct landmarks {
-	uint64_t lineage; /* 0 if unknown, or if the cluster has none */
+	/*
+	 * The cluster's random id; 0 if it is unknown, or if the cluster has
+	 * none.
+	 */
+	uint64_t lineage;
 	struct log_point latest;
 	struct log_point points[LANDMARKS_MAX]; /* a ring buffer */
 	uint64_t added_count;
@@ -35,8 +46,11 @@ struct landmarks {
 	uint8_t is_no_session[LANDMARKS_SESSION_INDEXES / 8];
 };
 
-/* The lineage and the latest log entry that a request's client has seen. Zero
- * means that the request does not say. */
+/*
+ * What a request says about its client's past: the cluster's id (lineage), and
+ * the latest log entry that the client has seen. Zero means that the request
+ * does not say.
+ */
 struct landmarks_claim {
 	uint64_t lineage;
 	struct log_point seen;
@@ -59,8 +73,11 @@ void landmarks_reach(struct landmarks *landmarks, struct log_point point);
 /* Records that the entry with this index did not open a session. */
 void landmarks_note_no_session(struct landmarks *landmarks, uint64_t index);
 
-/* Judges a client's claim. is_current is true if the node has passed a read
- * barrier since the request came. */
+/*
+ * Decides whether the client's past belongs to this cluster's log. is_current
+ * is true if the node has applied all entries that were committed when the
+ * request came.
+ */
 enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
 				       const struct landmarks_claim *claim,
 				       uint64_t applied_index, bool is_current);

@@ -1,4 +1,8 @@
-/* The records of lapsed delegations, and of others' changes to their inodes. */
+/*
+ * Stores lapsed delegations: those that a mount has lost, but whose changes it
+ * may still send late. Also records which other sessions have changed their
+ * inodes since.
+ */
 #include "storaged/core/session/lapsed.h"
 
 #include <string.h>
@@ -10,19 +14,30 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/session_record.h"
 
-/* The fixed part of a record. One more byte follows if is_whole is set. */
+/*
+ * Size of the fixed part of a stored struct lapsed. One more byte follows if
+ * is_whole is set.
+ */
 #define LAPSED_BYTES (28u + COMMAND_LABEL_MAX)
-/* Bytes that follow if there is a guardian. */
+/*
+ * Size of `guardian` and admits_removals, which follow if `guardian` is not 0.
+ */
 #define GUARD_BYTES 9u
-/* Bytes at the end if began_file_ns is set. */
+/* Size of began_file_ns, which is stored last, and only if it is not 0. */
 #define BEGAN_BYTES 8u
 #define ANY_INODE   0u
-/* Used in place of ANY_INODE for an excused change. */
+/*
+ * Key for another session's change that was allowed to skip the wait for the
+ * delegation. Other changes have the key ANY_INODE.
+ */
 #define EXCUSED		 1u
 #define SEVERAL_SESSIONS UINT64_MAX
 
-/* Snapshots report a delegation whose late batches are refused for this long
- * after its lapse. */
+/*
+ * A new snapshot reports the lost delegations whose changes it may lack. If
+ * those changes are refused anyway, it does so only for this long after the
+ * loss.
+ */
 #define SPOILED_TOLD_NS (3600 * NS_PER_SEC)
 
 /* --- records --- */
@@ -128,7 +143,10 @@ bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 	       memcmp(label, lapsed->label, sizeof(label)) == 0;
 }
 
-/* The start may lie after now, because cluster time can be stepped back. */
+/*
+ * The delegation's start may lie after now_file_ns, because cluster time can be
+ * stepped back.
+ */
 struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
 				    int64_t now_file_ns)
 {
@@ -179,10 +197,13 @@ static void expire(struct apply *a, uint64_t number)
 	hold_records_end(a, number);
 }
 
-/* Ends an old lapsed delegation if there are LAPSED_MAX. A client loses its own
- * oldest one first, so that it cannot push out those of all other clients. A
- * guarding delegation is pushed out only by its own guardian, so each session
- * can exceed the limit by one. */
+/*
+ * Makes room for `next` by ending an old lapsed (broken) delegation if there
+ * are LAPSED_MAX. A client loses its own oldest one first, so that it cannot
+ * push out those of all other clients. A delegation that still delays others
+ * (guards) is pushed out only by its own session. So each session can exceed
+ * the limit by one.
+ */
 static void make_room(struct apply *a, const struct lapsed *next)
 {
 	struct lapsed other = {.number = 0};
@@ -204,7 +225,10 @@ static void make_room(struct apply *a, const struct lapsed *next)
 		expire(a, oldest_own != 0 ? oldest_own : oldest);
 }
 
-/* A lapsed delegation still counts in meta.hold_count. */
+/*
+ * meta.hold_count does not change here, because it counts lapsed delegations
+ * too.
+ */
 void lapsed_begin(struct apply *a, const struct hold *hold)
 {
 	struct lapsed lapsed;
@@ -277,8 +301,10 @@ struct lapsed_subjects lapsed_subjects_of(const struct apply *a)
 	return subjects;
 }
 
-/* Returns the session that has changed the inode since the lapse,
- * SEVERAL_SESSIONS, or 0 if no session has. */
+/*
+ * Returns the session that has changed the inode since the delegation `number`
+ * was broken. Returns SEVERAL_SESSIONS for more than one, and 0 for none.
+ */
 static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
 {
 	struct bytes value;
@@ -294,8 +320,11 @@ static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
 	return reader_u64le(&r);
 }
 
-/* The changing session is recorded because it may turn out to be the holder's
- * next session, whose changes are no conflict. */
+/*
+ * Records that the command's session has changed an inode of the broken
+ * delegation `number`. The session is stored because it may turn out to be the
+ * holder's next session, whose changes are no conflict.
+ */
 static void add_changer(struct apply *a, uint64_t number, uint64_t ino)
 {
 	const uint64_t earlier = load_changer(a->kv, number, ino);
@@ -319,8 +348,11 @@ static uint64_t row_of(const struct apply *a, const struct lapsed *lapsed,
 	return lapsed_lets_remove(lapsed, a->command) ? EXCUSED : ANY_INODE;
 }
 
-/* Pins and access times do not change the inode's version, so they do not count
- * as changes. */
+/*
+ * If the command changed the inode, records that in each broken delegation that
+ * includes it. Opens and access times do not change the inode's version, so
+ * they do not count as changes.
+ */
 static void note_inode(struct apply *a, uint64_t ino, bool is_file_subject)
 {
 	const struct hold_run run = {ino, ino};
@@ -366,8 +398,11 @@ bool lapsed_is_spoiled(const struct apply *a, const struct lapsed *lapsed)
 		!lapsed_guards(a->kv, lapsed));
 }
 
-/* A delegation whose late batches are refused is reported only for a while: its
- * changes will never arrive, and its host may never return it. */
+/*
+ * Once another session's change has made a delegation's unsent changes invalid,
+ * it is reported only for SPOILED_TOLD_NS. Its changes will never be applied,
+ * and its host may never return it.
+ */
 bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
 {
 	while (lapsed_next(kv, lapsed))
@@ -377,8 +412,11 @@ bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
 	return false;
 }
 
-/* A delegation without any applied part delays no write. Its holder may not
- * know of it, and would never return it. */
+/*
+ * A delegation under which no change was ever applied (done is 0) delays no
+ * write. Its holder may not know that it has the delegation, and would never
+ * return it.
+ */
 enum rfs_err lapsed_admit_write(const struct apply *a)
 {
 	const struct hold_run run = {a->command->ino, a->command->ino};

@@ -103,7 +103,10 @@ static uint64_t writer_session(const struct command *command)
 	return command_has_seq(command->op) ? command->session : NO_SESSION;
 }
 
-/* The next writer after *writer; start with number 0. */
+/*
+ * Advances *writer to the next record of a session that waits to change leased
+ * inodes; start with number 0. Returns false at the end.
+ */
 static bool next_writer(struct kv *kv, struct hold *writer)
 {
 	while (hold_records_next(kv, writer))
@@ -195,9 +198,11 @@ size_t leases_awaited(struct kv *kv, const struct hold *lease,
 
 /* --- taking and ending --- */
 
-/* Adds the run to the lease, except for inodes that writers wait for. Those are
- * skipped, not removed afterwards: the lease may have one already, and must
- * keep it until it is returned. */
+/*
+ * Adds a range of inode numbers to the lease, except those that other sessions
+ * wait to change. Those are skipped, not removed afterwards: the lease may
+ * include one of them already, and must keep it until the mount returns it.
+ */
 static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
 		    bool has_writers)
 {
@@ -216,7 +221,9 @@ static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
 	}
 }
 
-/* Take the numbers of an exclusive hold out of the runs that were just added.
+/*
+ * Removes from the lease those inode numbers that the command has just added,
+ * but that belong to the delegation `hold`.
  */
 static void leave_held(struct apply *a, struct hold *lease, uint64_t hold)
 {
@@ -269,9 +276,11 @@ enum rfs_err leases_take(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* delegations_admit() has already recalled the rights of other sessions. No
- * file is added after a recall, because the delegation could then be broken
- * sooner than its holder expects. */
+/*
+ * delegations_admit() has already recalled other sessions' leases and
+ * delegations of the file. No file is added to a recalled file delegation,
+ * because the cluster could then break it sooner than its holder expects.
+ */
 enum rfs_err leases_take_file(struct apply *a)
 {
 	const struct command *command = a->command;
@@ -298,7 +307,8 @@ enum rfs_err leases_take_file(struct apply *a)
 	files.row_count += (uint64_t)hold_records_add(
 		a, files.number, (struct hold_run){inode.ino, inode.ino});
 	hold_records_save(a, &files);
-	apply_changed(a, inode.ino); /* other mounts must ask again */
+	/* Invalidates what other mounts have cached about the file. */
+	apply_changed(a, inode.ino);
 	apply_answer(a, &inode);
 	return RFS_ERR_OK;
 }

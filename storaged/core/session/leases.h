@@ -1,4 +1,5 @@
-/* Leases: the shared kind of hold (rules K1 to K6, MOUNT.md).
+/* Leases: a session's right to cache some inodes (rules K1 to K6, MOUNT.md). A
+ * lease is stored as a shared "hold"; a delegation is an exclusive one.
  *
  * A session has at most one lease, a set of inode numbers. No other session
  * changes these inodes, but all may read them. So the holder's kernel may keep
@@ -18,8 +19,8 @@
  * the command's session is recorded as a writer that waits for the inodes. No
  * other session can lease them until a command of the writer has passed, the
  * writer's session ends, or the writer is silent for HOLD_WRITER_SILENCE_NS.
- * Only a lease that has had a LEASE with command.yields causes such records, so
- * older entries apply as before.
+ * Such records are made only for a lease that was requested with
+ * command.yields, so log entries of older formats keep their effect.
  *
  * A session can also have one file delegation (Q5, Q6): a set of regular files
  * that no other session changes or reads. Its mount may show their uncommitted
@@ -38,25 +39,40 @@
 /* Extra time for replies that are on their way to the kernel. */
 #define LEASES_MARGIN_NS INT64_C(250000000)
 
-/* After this time on a mount's raw clock, all attributes that the mount has
- * lent to its kernel have expired. A time daemon may slew the kernel's
- * timeouts, which uses up to 117 ms of the margin. */
+/*
+ * After this time on a mount's CLOCK_MONOTONIC_RAW, all attributes that its
+ * kernel has cached under a lease have expired. A time daemon may slew the
+ * kernel's timeouts, which uses up to 117 ms of the margin.
+ */
 #define LEASES_LAPSE_NS (LEASES_TIMEOUT_NS + LEASES_MARGIN_NS)
 
-/* LEASES_LAPSE_NS as a node must count it on its own raw clock, which may run
- * faster. */
+/*
+ * How long a node waits before it breaks a recalled lease. This is
+ * LEASES_LAPSE_NS, lengthened because the node's clock may run faster than the
+ * mount's.
+ */
 #define LEASES_BREAK_NS oscillator_most_ns(LEASES_LAPSE_NS)
 
-/* A lease with this many rows accepts no more inodes. */
+/*
+ * A lease with this many separate ranges of inode numbers accepts no more
+ * inodes.
+ */
 #define LEASES_ROWS_MAX	     262144u
 #define LEASES_FILE_ROWS_MAX 1024u /* the limit for a file delegation */
 
-/* COMMAND_LEASE, _LEASE_RETURN, _LEASE_BREAK: see command.h. */
+/*
+ * Apply COMMAND_LEASE, _LEASE_RETURN and _LEASE_BREAK (command.h). They add
+ * inodes to a session's lease, remove inodes from it, and end the leases whose
+ * recall is overdue.
+ */
 enum rfs_err leases_take(struct apply *a);
 enum rfs_err leases_return(struct apply *a);
 enum rfs_err leases_break(struct apply *a);
 
-/* Applies COMMAND_HOLD_FILE. */
+/*
+ * Applies COMMAND_HOLD_FILE: gives the session exclusive use of one file (a
+ * file delegation).
+ */
 enum rfs_err leases_take_file(struct apply *a);
 
 /* Recalls the inode `wanted` of a lease, or the whole lease if `wanted` is
@@ -69,9 +85,11 @@ void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted);
 bool leases_claim(struct apply *a, const struct hold_run *runs, size_t count,
 		  bool *yields);
 
-/* Like leases_claim(), for a command that will change these inodes. Returns
- * true if the command must wait; its session is then recorded as a waiting
- * writer. */
+/*
+ * Recalls other sessions' leases on inodes that the command will change.
+ * Returns true if the command must wait. If such a lease has hold.yields, the
+ * session is also recorded as waiting, which blocks new leases on these inodes.
+ */
 bool leases_hold_up(struct apply *a, const struct hold_run *runs, size_t count);
 
 /* Call this when the command is admitted. Its session no longer counts as
@@ -79,7 +97,8 @@ bool leases_hold_up(struct apply *a, const struct hold_run *runs, size_t count);
 void leases_let_pass(struct apply *a, const struct hold_run *runs,
 		     size_t count);
 
-#define LEASES_BLOCK	   1024u /* inode numbers that a mount returns together */
+/* A mount returns leased inode numbers in aligned blocks of this size. */
+#define LEASES_BLOCK	   1024u
 #define LEASES_AWAITED_MAX 16u
 
 /* Finds inodes of the lease that other sessions wait for, at most one in each
@@ -87,7 +106,7 @@ void leases_let_pass(struct apply *a, const struct hold_run *runs,
 size_t leases_awaited(struct kv *kv, const struct hold *lease,
 		      uint64_t inos[LEASES_AWAITED_MAX]);
 
-/* Reads the next run of inode numbers from a reader over command.data. */
+/* Reads the next range of inode numbers from a reader over command.data. */
 struct hold_run leases_read_run(struct reader *r);
 
 /* Finds the session's lease. Returns false if it has none. */

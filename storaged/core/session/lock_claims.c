@@ -1,4 +1,7 @@
-/* The records of claims to locks: one for each file and expired session. */
+/*
+ * Stores claims. A claim lets a mount get its locks on a file back after its
+ * session has expired. There is one record for each file and expired session.
+ */
 #include "storaged/core/session/lock_claims.h"
 
 #include "common/check.h"
@@ -9,10 +12,15 @@
 struct claim {
 	uint64_t ino;
 	uint64_t session;
-	uint64_t heir; /* the session that has redeemed the claim, or 0 */
+	/*
+	 * The mount's new session that got the locks back; 0 if none has yet.
+	 */
+	uint64_t heir;
 	uint32_t change_count;
-	/* The locks that were granted since the expiry. They have no owners, so
-	 * they may overlap. */
+	/*
+	 * The locks that were granted on the file since `session` expired.
+	 * Their owners are not stored, so they may overlap.
+	 */
 	struct locktable taken;
 };
 
@@ -81,7 +89,10 @@ static bool covers(const struct lock *wide, const struct lock *lock)
 	       (wide->exclusive || !lock->exclusive);
 }
 
-/* Returns false if the list is full. */
+/*
+ * Adds the lock to *taken, unless a listed lock covers it. Returns false if the
+ * list is full.
+ */
 static bool add_taken(struct locktable *taken, const struct lock *lock)
 {
 	for (size_t i = 0; i < taken->count; i++)
@@ -97,9 +108,12 @@ static bool add_taken(struct locktable *taken, const struct lock *lock)
 	return true;
 }
 
-/* Adds the table's granted locks to the claim. Returns false if the claim must
- * end. A mount may abandon a session before it uses it, so the claim stays for
- * another heir until this heir sends a command with a sequence number. */
+/*
+ * Adds the table's granted locks to the claim, an expired session's right to
+ * get its locks back. Returns false if the claim must end. A mount may abandon
+ * its new session (the heir) before using it. So the claim stays available
+ * until the heir sends a command with a sequence number.
+ */
 static bool goes_on(const struct apply *a, struct claim *claim,
 		    const struct locktable *table)
 {

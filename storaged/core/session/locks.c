@@ -1,5 +1,8 @@
-/* The records of file locks: one for each locked file, and one for each session
- * and file, which finds the locks of an ended session. */
+/*
+ * Stores file locks. Each locked file has a record with its locks. An index
+ * with a record for each session and file finds the locks of a session that has
+ * ended.
+ */
 #include "storaged/core/session/locks.h"
 
 #include <stdlib.h>
@@ -91,7 +94,10 @@ bool locks_concern(struct kv *kv, uint64_t session, uint64_t ino)
 	       RFS_ERR_OK;
 }
 
-/* Keep the session's own record in step with the file's. */
+/*
+ * Updates the index record that says that this session has locks on this file,
+ * so that it agrees with *record.
+ */
 static void note_session(struct apply *a, uint64_t session, uint64_t ino,
 			 const struct locks_record *record)
 {
@@ -120,7 +126,8 @@ static void grant(struct apply *a, uint64_t ino, struct locktable *table)
 
 struct search {
 	struct kv *kv;
-	struct locks_record found; /* the record that was returned last */
+	/* The lock record that find_wait() loaded last. */
+	struct locks_record found;
 };
 
 static const struct lock *wait_in(const struct locktable *table,
@@ -245,8 +252,11 @@ static bool read_lock(const struct command *command, struct lock *lock)
 	return good;
 }
 
-/* Recalls the lock delegation of another session, and returns BUSY. BUSY is not
- * recorded as an answer, so the same command can be tried again. */
+/*
+ * Asks the session that manages this file's locks itself (the borrower) to give
+ * them back, and returns BUSY. BUSY is not recorded as an answer, so the same
+ * command can be tried again.
+ */
 static enum rfs_err recall(struct apply *a, struct locks_record *record)
 {
 	struct key key;
@@ -321,8 +331,10 @@ enum rfs_err locks_change(struct apply *a)
 	return settled(a, err);
 }
 
-/* A session gets the delegation only if nobody holds or waits for a lock of the
- * file. */
+/*
+ * Lets the session manage the file's locks by itself (a lock delegation). This
+ * is granted only if nobody holds or waits for a lock of the file.
+ */
 enum rfs_err locks_borrow(struct apply *a)
 {
 	const uint64_t session = a->command->session, ino = a->command->ino;
@@ -351,8 +363,10 @@ enum rfs_err locks_borrow(struct apply *a)
 	return settled(a, err);
 }
 
-/* Gives the returned locks the command's session, and gives the waiting ones
- * new tickets. */
+/*
+ * Prepares a lock table that a mount has handed back. Each lock gets the
+ * command's session, and each waiting request gets a new ticket number.
+ */
 static void adopt(struct apply *a, struct locktable *table)
 {
 	for (size_t i = 0; i < table->count; i++) {
@@ -392,9 +406,11 @@ enum rfs_err locks_return(struct apply *a)
 	return settled(a, err);
 }
 
-/* Replaces all locks and waits of the session with the listed locks. If
+/*
+ * Replaces all locks and waits of the session with the listed locks. If
  * may_borrow is set and no other session uses the file's locks, the session
- * gets the lock delegation instead. */
+ * instead gets the right to manage them itself (a lock delegation).
+ */
 static enum rfs_err restate(struct apply *a, struct locks_record *record,
 			    const struct locktable *listed, bool may_borrow)
 {
@@ -462,8 +478,11 @@ static bool first_file(struct kv *kv, uint64_t session, uint64_t *ino)
 	       key_is_pair(found, KEY_LOCKER, session, ino);
 }
 
-/* The record of an ended session has a value of one byte if its locks become
- * claims (lock_claims.h), and is otherwise empty. */
+/*
+ * Queues the session for locks_reap(). The record in that queue has a one-byte
+ * value if the mount may get these locks back later (lock_claims.h). Otherwise
+ * its value is empty.
+ */
 void locks_end_session(struct apply *a, uint64_t session)
 {
 	static const uint8_t claims = 1;
@@ -581,8 +600,11 @@ static void give_up_ended(struct apply *a, uint64_t ino)
 			give_up(a, session, ino);
 }
 
-/* File permissions are not checked, so the heir must have the same label as the
- * expired session. */
+/*
+ * Checks that the command's session may take over the locks of the expired
+ * session command->target. Both must have the same label (client name), because
+ * file permissions are not checked here.
+ */
 static enum rfs_err check_heir(struct apply *a)
 {
 	struct session heir;
@@ -600,10 +622,13 @@ static enum rfs_err check_heir(struct apply *a)
 		       : RFS_ERR_LOCKED;
 }
 
-/* The present locks are checked too, because an earlier heir that still exists
- * has locks which the claim does not list. Changes of a memory mapping may be
- * under no lock, so their mount gets its lock delegation back until it has
- * written them (F21). */
+/*
+ * Gives a mount's new session the listed locks of its expired one. The file's
+ * present locks are checked too: an earlier successor session may still have
+ * locks, which the claim (lock_claims.h) does not list. A memory mapping may
+ * have been changed without a lock. Its mount then gets its lock delegation
+ * back until it has written those changes (F21).
+ */
 static enum rfs_err reclaim(struct apply *a, struct locktable *listed)
 {
 	const bool is_untouched = a->command->flags & COMMAND_LOCK_UNTOUCHED;

@@ -25,7 +25,11 @@
  * lock, counted from 1, of a returned table. */
 #define LOCKS_TICKET_BITS 12u
 
-/* COMMAND_LOCK, _BORROW, _RETURN, _RESET, _RECLAIM: see command.h. */
+/*
+ * These apply the lock commands (command.h), in this order: change one lock;
+ * delegate a file's locks to a session; take them back; replace a session's
+ * locks with a list; restore the locks of an expired session.
+ */
 enum rfs_err locks_change(struct apply *a);
 enum rfs_err locks_borrow(struct apply *a);
 enum rfs_err locks_return(struct apply *a);
@@ -45,10 +49,15 @@ bool locks_need_reaping(struct kv *kv);
  * open. */
 void locks_erase(struct apply *a, uint64_t ino);
 
-/* The record of a file. */
+/* The lock state of one file. */
 struct locks_record {
-	uint64_t borrower;	/* the session with the lock delegation, or 0 */
-	bool recalled;		/* the lock delegation is recalled */
+	/*
+	 * The session that manages the file's locks by itself (a lock
+	 * delegation), or 0.
+	 */
+	uint64_t borrower;
+	/* the borrower was asked to give the locks back */
+	bool recalled;
 	struct locktable table; /* empty while there is a borrower */
 };
 

@@ -1,14 +1,22 @@
-/* Stamps notes, and writes them into the records that they describe. */
+/*
+ * Stores notes: clients' reports on which processes lock a file or have it
+ * open. Each note gets the log time, and goes into the record of the lock or
+ * open file.
+ */
 #include "storaged/core/session/notes.h"
 
 #include <stdlib.h>
 
 #include "storaged/core/session/profiles.h"
 
-#define HEAD_MAX_BYTES	  320u /* of a record, without its claims */
+/*
+ * The most bytes of a record, without the note's list of locks or opens
+ * (claims).
+ */
+#define HEAD_MAX_BYTES	  320u
 #define WAITERS_MAX_BYTES 16384u
 
-/* --- images --- */
+/* --- encoding --- */
 
 static bool read_sent(struct reader *r, struct note *note)
 {
@@ -48,7 +56,7 @@ struct record {
 	enum key_kind kind;
 	uint64_t session;
 	uint64_t ino;
-	uint32_t opens; /* only for KEY_PIN */
+	uint32_t opens; /* only for KEY_PIN: how often the file is open */
 	bool has_note;
 	struct note note;
 };
@@ -139,8 +147,11 @@ void notes_grant(struct apply *a, uint64_t session, uint64_t ino)
 	save(a->kv, &record);
 }
 
-/* Replaces the record's note. If the new note has no file name, the old name
- * stays, because a mount forgets names when its process is replaced. */
+/*
+ * Replaces the session's stored report (note) on this file. If the new note has
+ * no file name, the old name stays, because a mount forgets names when its
+ * process is replaced.
+ */
 static void replace(struct apply *a, uint64_t ino, struct note note)
 {
 	struct record record =
@@ -197,7 +208,10 @@ bool notes_next_waiter(struct reader *r, int64_t now_ts_ns, uint64_t *session,
 	return false;
 }
 
-/* A waiter that does not fit is left out. */
+/*
+ * Appends a waiting session and its note to *list. If they do not fit, the list
+ * is left unchanged.
+ */
 static void write_waiter(struct writer *list, uint64_t session,
 			 const struct note *note)
 {

@@ -34,8 +34,11 @@ static void mark_settled(struct apply *a, uint64_t ino)
 	kv_put(a->kv, key_number(&key, KEY_ORPHAN, ino), (struct bytes){0});
 }
 
-/* The key is unique, because one entry or part of a batch removes the last name
- * of at most one inode. */
+/*
+ * Returns the key of a removed file that some mount has not acknowledged yet.
+ * `part` is the position of the removal in its batch. The key is unique,
+ * because one command removes the last name of at most one inode.
+ */
 static struct bytes unsettled_key(struct key *key, uint64_t index,
 				  uint64_t part)
 {
@@ -94,8 +97,10 @@ void orphans_drop(struct apply *a, struct inode *inode)
 	apply_save(a, inode);
 }
 
-/* Returns how many times the session has the inode open, or 0 if it has no
- * pin. */
+/*
+ * Returns how many times the session has the inode open, according to its pin
+ * record; 0 if there is no such record.
+ */
 static uint32_t pin_load(struct kv *kv, uint64_t session, uint64_t ino)
 {
 	struct key key;
@@ -151,8 +156,11 @@ enum rfs_err orphans_open(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Erases a pin. If it was the last pin of a settled orphan, the inode is
- * deleted. */
+/*
+ * Erases the record that the session has the inode open (its pin). Deletes the
+ * inode if it has no name and no other pin, and all mounts have acknowledged
+ * its removal.
+ */
 static void pin_erase(struct apply *a, uint64_t session, uint64_t ino)
 {
 	struct inode inode;
@@ -232,8 +240,10 @@ bool orphans_decode(struct kv *kv, struct bytes value, uint64_t *ino)
 	return !r.bad;
 }
 
-/* Finds the oldest unsettled orphan. Returns true if every tracking session has
- * now acknowledged it. */
+/*
+ * Finds the oldest removed file that is still listed as unacknowledged. Returns
+ * true if every mount's session has acknowledged its removal by now.
+ */
 static bool find_settled(struct kv *kv, uint64_t *index, uint64_t *part,
 			 uint64_t *ino)
 {

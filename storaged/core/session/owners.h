@@ -1,14 +1,17 @@
-/* The mount that owns a directory. After a mount has taken a directory, no
- * change of an earlier owner takes effect (rule F39).
+/*
+ * Records which mount owns a directory (mount option "exclusive"). After a
+ * mount has taken a directory, no change of an earlier owner takes effect (rule
+ * F39).
  *
- * A record names the owner by a token, which is the log index of the entry that
+ * A record identifies the owner by a token: the log index of the entry that
  * made it the owner. It also has the owner's newest session. Another mount can
  * take the directory only after that session has ended, so the commands of the
- * old owner are refused already. The old owner uses no new session before it
- * has confirmed its token there, and no token is ever used again.
+ * old owner are refused already. Before an owner uses a new session, it must
+ * confirm its token in that session. This fails if another mount has taken the
+ * directory, because no token is ever used again.
  *
- * The record outlives the session, so that an owner goes on after an outage. It
- * ends with its directory. Snapshots do not have it.
+ * The record outlives the session, so that an owner can continue after an
+ * outage. The record ends with its directory, and is not part of snapshots.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_OWNERS_H
 #define RAFTFS_STORAGED_CORE_SESSION_OWNERS_H
@@ -23,15 +26,23 @@ struct owner_record {
 	struct bytes host;
 };
 
-/* Returns NOENT if the directory never had an owner, CORRUPT, or the error of
- * kv. */
+/*
+ * Loads the record of the mount that owns the directory. Returns NOENT if the
+ * directory never had an owner, CORRUPT, or the error of kv.
+ */
 RFS_MUST_USE enum rfs_err owners_load(struct kv *kv, uint64_t dir,
 				      struct owner_record *owner);
 
-/* Applies COMMAND_OWN. */
+/*
+ * Applies COMMAND_OWN: makes a mount the directory's owner, or moves its
+ * ownership to its new session.
+ */
 enum rfs_err owners_apply(struct apply *a);
 
-/* Call when a directory is destroyed. */
+/*
+ * Deletes the directory's owner record, if any. Call it when the directory is
+ * destroyed.
+ */
 void owners_erase(struct apply *a, uint64_t dir);
 
 #endif

@@ -1,4 +1,7 @@
-/* Encodes, loads and saves the profiles of sessions. */
+/*
+ * Encodes, loads and saves profiles. A profile says who a session's client is,
+ * and whether the client is banned (fenced).
+ */
 #include "storaged/core/session/profiles.h"
 
 #include <sys/param.h>

@@ -1,4 +1,8 @@
-/* Grants reservations, pays for the parts of batches, and recalls holds. */
+/*
+ * Reserves room in quotas for directory delegations ("holds"), and subtracts
+ * each delegated change from that room. Recalls the delegations when another
+ * command needs the room.
+ */
 #include "storaged/core/session/reservations.h"
 
 #include <sys/param.h>
@@ -11,8 +15,11 @@
 
 /* --- holds in a tree with quotas --- */
 
-/* Returns true while a quota is being counted. No hold begins then, because
- * counting raises usage without a check and moves inodes to other quotas. */
+/*
+ * Returns true while existing files are still being added to some quota's
+ * usage. No delegation is granted then, because this raises usage without a
+ * check and moves inodes to other quotas.
+ */
 static bool is_counting(const struct apply *a)
 {
 	return !a->meta.bounded || deferred_has(a->kv, DEFERRED_DIR) ||
@@ -86,12 +93,15 @@ struct measure {
 	uint64_t taken;
 	uint64_t needed;
 	uint64_t step;
-	uint64_t any; /* the answer if there is no limit */
+	/* The amount that is reported as granted if there is no limit. */
+	uint64_t any;
 };
 
-/* Computes how much to reserve. Returns false if less room is left than is
- * needed. Half of the room stays for others, so that they recall the hold only
- * when the quota is nearly full. */
+/*
+ * Computes how much room to reserve for a delegation. Returns false if less
+ * room is left than is needed. Half of the free room stays for other sessions,
+ * so that they must recall the delegation only when the quota is nearly full.
+ */
 static bool grant(const struct measure *m, bool is_first, uint64_t *granted)
 {
 	const uint64_t room = m->max > m->taken ? m->max - m->taken : 0;
@@ -161,8 +171,11 @@ enum rfs_err reservations_make(struct apply *a)
 
 /* --- paying --- */
 
-/* Zeroes the files or bytes of the amount if its quota does not limit them.
- * Returns false if nothing is left to pay. */
+/*
+ * Loads the amount's quota into *ledger, and zeroes amount->files or ->bytes if
+ * the quota has no such limit. Returns false if nothing is left to subtract
+ * from the reservation.
+ */
 static bool limit(struct kv *kv, struct reservation *amount,
 		  struct quota_usage *ledger)
 {

@@ -71,7 +71,10 @@ static void answer_save(struct apply *a)
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
-/* Forget the answers to seqs up to and including `last`. */
+/*
+ * Deletes the session's recorded answers with sequence numbers up to and
+ * including `last`.
+ */
 static void answers_forget(struct apply *a, uint64_t session, uint64_t last)
 {
 	struct key key;
@@ -106,8 +109,11 @@ static enum rfs_err repeat_answer(struct apply *a, bool *answered)
 	return err ? err : RFS_ERR_EXIST;
 }
 
-/* Locks, leases and delegations have ended with the session, so their answers
- * are no longer true. */
+/*
+ * Returns true if the recorded answer to this operation may be repeated after
+ * its session has expired. Answers about locks, leases and delegations may not,
+ * because those have ended with the session.
+ */
 static bool outlasts_session(enum command_op op)
 {
 	return op_class(op) == OP_CLASS_NAME ||
@@ -169,8 +175,10 @@ void sessions_record(struct apply *a, struct session *session)
 		session->floor = below;
 		dirty = true;
 	}
-	/* A command also renews its session. Doing that once in an eighth of
-	 * the session's life is enough. */
+	/*
+	 * A command also renews its session. To save writes, that is done at
+	 * most once in an eighth of the session's timeout.
+	 */
 	if (a->ts_ns >=
 	    units_add_sat(session->renewed_ts_ns, session->lease_ns / 8)) {
 		session->renewed_ts_ns = a->ts_ns;
@@ -266,7 +274,7 @@ static bool session_is_over(const struct apply *a,
 	       a->ts_ns;
 }
 
-/* Ends every session whose life has run out, and returns their number. */
+/* Ends every session whose timeout has passed, and returns their number. */
 static uint64_t sessions_sweep(struct apply *a)
 {
 	struct session session;
@@ -325,8 +333,11 @@ static bool answers_let_go(struct apply *a, uint64_t session, uint32_t budget)
 	return true;
 }
 
-/* Removes pins and answers within the budget. Returns true if nothing is left
- * to remove. */
+/*
+ * Removes an ended session's records of open files (pins) and its recorded
+ * answers, as far as the budget of work allows. Returns true if nothing is left
+ * to remove.
+ */
 static bool let_go(struct apply *a, uint64_t session, uint32_t budget)
 {
 	struct expired expired;
@@ -442,7 +453,7 @@ enum rfs_err sessions_end_overdue(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* ---- fences ---------------------------------------------------------- */
+/* --- banning (fencing) a client --- */
 
 enum rfs_err sessions_fence(struct apply *a)
 {

@@ -1,11 +1,12 @@
-/* Client sessions: a retried command gets its first result, and a silent
+/*
+ * Client sessions: a retried command gets its first result, and a silent
  * session expires by the time in the log.
  *
- * A session's record has a floor: the answers to lower sequence numbers were
- * acknowledged by the client and are deleted. A command that prunes moves the
- * floor at once, so most answers are written and deleted within one transaction
- * and never reach LMDB. Commands of older formats move the floor in steps of
- * SESSIONS_PRUNE.
+ * The cluster records the answer to each command under its sequence number. The
+ * client has acknowledged the answers below session.floor, and they are
+ * deleted. A command with command.prunes raises the floor at once. So most
+ * answers are written and deleted within one transaction, and never reach LMDB.
+ * Commands of older formats raise the floor in steps of SESSIONS_PRUNE.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_SESSIONS_H
 #define RAFTFS_STORAGED_CORE_SESSION_SESSIONS_H
@@ -27,21 +28,30 @@ sessions_begin(struct apply *a, struct session *session, bool *answered);
  * acknowledged answers. */
 void sessions_record(struct apply *a, struct session *session);
 
-/* These apply COMMAND_OPEN_SESSION or _OPEN_KEEPER, _RENEW_SESSION,
+/*
+ * These apply COMMAND_OPEN_SESSION or _OPEN_KEEPER, _RENEW_SESSION,
  * _CLOSE_SESSION and _EXPIRE_SESSIONS. NO_SESSION means that the session is
- * unknown or has ended. BUSY means that its life has not run out yet. */
+ * unknown or has ended. BUSY, from sessions_expire(), means that the session's
+ * timeout has not passed yet.
+ */
 enum rfs_err sessions_open(struct apply *a);
 enum rfs_err sessions_renew(struct apply *a);
 enum rfs_err sessions_close(struct apply *a);
 enum rfs_err sessions_expire(struct apply *a);
 
-/* Applies COMMAND_KEEP_ALIVE. */
+/*
+ * Applies COMMAND_KEEP_ALIVE, which lists several sessions. It renews each, or
+ * records which removed files it has acknowledged.
+ */
 enum rfs_err sessions_keep_alive(struct apply *a);
 
-/* These apply COMMAND_END_SESSION, _END_OVERDUE and its later forms. A session
- * ends at once, but its pins and answers are removed in steps, by this entry
- * and later ones. Each step has a budget. An answer, or a pin of a file that
- * stays, costs 1; a pin whose file is deleted costs more (orphans.h). */
+/*
+ * These apply COMMAND_END_SESSION, _END_OVERDUE and its later forms. A session
+ * ends at once. Its recorded answers and its records of open files (pins) are
+ * removed in steps, by this log entry and later ones. Each step has a budget of
+ * work. An answer, or a pin of a file that stays, costs 1; a pin whose file is
+ * deleted costs more (orphans.h).
+ */
 #define SESSIONS_OVERDUE_MAX 64u
 #define SESSIONS_REAP_BUSY   64u
 #define SESSIONS_REAP_IDLE   1024u
@@ -49,12 +59,17 @@ enum rfs_err sessions_end(struct apply *a);
 enum rfs_err sessions_end_overdue(struct apply *a);
 void sessions_reap(struct apply *a, uint64_t session, uint32_t budget);
 
-/* Applies COMMAND_FENCE. */
+/*
+ * Applies COMMAND_FENCE: an administrator ends a session by force, and bans its
+ * client's further changes.
+ */
 enum rfs_err sessions_fence(struct apply *a);
 
-/* Returns the answer to a command whose session has ended. After NO_SESSION a
- * client repeats its changes in a new session, so a fenced client gets
- * NOT_OWNER instead (F47). */
+/*
+ * Returns the error for a command whose session has ended, normally NO_SESSION.
+ * After that error a client repeats its changes in a new session. So a client
+ * that an administrator has banned (fenced) gets NOT_OWNER instead (F47).
+ */
 enum rfs_err sessions_refuse(struct apply *a);
 
 #endif

@@ -1,4 +1,7 @@
-/* Begins and ends recovery points, for snapshots and for the retention period.
+/*
+ * Begins and ends "moments": past states of the file tree that can still be
+ * read. They serve snapshots and the retention period, which is called the
+ * "window".
  */
 #include "storaged/core/snapshot/history.h"
 
@@ -21,7 +24,11 @@ static bool has_numbers(const struct meta *meta)
 	       meta->history.moment_count < PASTINO_TAG_MAX;
 }
 
-/* Tags are used in rotation, so that a tag is reused as late as possible. */
+/*
+ * Returns an unused tag, the number that identifies a past state inside inode
+ * numbers. Tags are used in rotation, so that a tag is reused as late as
+ * possible.
+ */
 static uint64_t take_tag(struct apply *a)
 {
 	uint64_t *tag = &a->meta.history.last_tag;
@@ -33,7 +40,10 @@ static uint64_t take_tag(struct apply *a)
 	return *tag;
 }
 
-/* Returns the cluster time of this entry, or its stamp in era 0. */
+/*
+ * Returns the time that users see for this log entry. That is cluster time, or
+ * the log's own time while era_ns is 0 (moment.h).
+ */
 static int64_t time_ns(const struct apply *a)
 {
 	return a->meta.history.era_ns
@@ -46,8 +56,10 @@ static int64_t due_time_ns(const struct meta_history *history)
 	return history->era_ns ? history->due_time_ns : history->due_ns;
 }
 
-/* Begins a moment that shows the tree as it is before this entry. The caller
- * has set the moment's times. */
+/*
+ * Begins a moment: a readable past state that shows the tree as it is before
+ * this log entry. The caller has set the moment's times.
+ */
 static void begin_moment(struct apply *a, struct moment *moment)
 {
 	struct meta_history *history = &a->meta.history;
@@ -71,8 +83,10 @@ static struct moment present(const struct apply *a)
 		.unslewed_ns = entrytime_unslewed_ns(&a->meta.filetime)};
 }
 
-/* Adds a moment to the window. If no inode numbers or tags are left for it, the
- * window ends. */
+/*
+ * Adds a past state (moment) to the retention window. If no inode numbers or
+ * tags are left for it, the window is turned off.
+ */
 static void extend_window(struct apply *a, struct moment *moment)
 {
 	if (has_numbers(&a->meta))
@@ -81,7 +95,10 @@ static void extend_window(struct apply *a, struct moment *moment)
 		a->meta.history.window_ns = a->meta.history.due_ns = 0;
 }
 
-/* The next moment is due at the first multiple of the step after after_ns. */
+/*
+ * Schedules the retention window's next saved state for the first multiple of
+ * step_ns after after_ns.
+ */
 static void set_due(struct apply *a, int64_t after_ns)
 {
 	struct meta_history *history = &a->meta.history;
@@ -95,9 +112,12 @@ static void set_due(struct apply *a, int64_t after_ns)
 	history->due_ns = units_add_sat(a->ts_ns, end_ns - time_ns(a));
 }
 
-/* Makes the moment for a step that has ended. The shift may have changed since
- * due_ns was computed, so that stamp can lie in the future. An earlier stamp is
- * then used; only the order of the moments matters. */
+/*
+ * Saves the state of the tree (a moment) at the end of an interval of the
+ * retention window. The offset between log time and cluster time may have
+ * changed since due_ns was computed, so due_ns can lie in the future. An
+ * earlier log time is then used; only the order of the moments matters.
+ */
 static void end_step(struct apply *a, int64_t unslewed_ns)
 {
 	const struct meta_history *history = &a->meta.history;
@@ -112,7 +132,11 @@ static void end_step(struct apply *a, int64_t unslewed_ns)
 	if (moment.ts_ns == a->meta.ts_ns &&
 	    moment_up_to(a->kv, INT64_MAX, &newest) == RFS_ERR_OK &&
 	    newest.ts_ns == moment.ts_ns)
-		set_due(a, time_ns(a) - 1); /* that stamp has a moment */
+		/*
+		 * A moment with this log time exists already, so try again
+		 * later.
+		 */
+		set_due(a, time_ns(a) - 1);
 	else
 		extend_window(a, &moment);
 }
@@ -129,8 +153,10 @@ void history_begin(struct apply *a, struct undo_writer *writer)
 	a->kv = &writer->kv;
 }
 
-/* Called at the first change after the newest moment. Schedules the next moment
- * for the end of the present step. */
+/*
+ * Called at the first change after the newest saved state (moment). Schedules
+ * the next moment for the end of the present interval of step_ns.
+ */
 static void plan_moment(struct apply *a, struct moment *newest)
 {
 	const struct moment now = present(a);
@@ -195,8 +221,11 @@ static void drop_name(struct apply *a, struct moment *moment)
 	end_if_unused(a, moment);
 }
 
-/* Ends at most one undo point. If more are due, history_work_ns() asks for
- * further entries. */
+/*
+ * Ends at most one expired undo point, the state that was kept so that a
+ * restore can be undone. If more have expired, history_work_ns() asks for
+ * further log entries.
+ */
 static void expire_undo_point(struct apply *a)
 {
 	const int64_t due_ns = moment_after(a->kv, KEY_EXPIRING, 0);
@@ -208,10 +237,13 @@ static void expire_undo_point(struct apply *a)
 		drop_name(a, &moment);
 }
 
-/* Returns the stamp after which the window's first moment leaves it, or 0 if
- * that is not known yet. The next moment must be old enough in two ways: by the
- * stamps, so that a step of cluster time ends nothing early, and by cluster
- * time, which may run more slowly. */
+/*
+ * Returns the log time after which the oldest saved state (moment), at
+ * first_ns, leaves the retention window; 0 if that is not known yet. The moment
+ * after it must be as old as the window is long, by two clocks. Log time is
+ * checked so that a step of cluster time ends nothing early. Cluster time is
+ * checked because it may run more slowly.
+ */
 static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 			 int64_t first_ns)
 {
@@ -317,8 +349,11 @@ enum rfs_err history_snapshot(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* A user may make undo points only if the cluster has a snapshot or a window,
- * and only UNDO_POINT_USER_MAX of them. */
+/*
+ * Checks whether an ordinary user may make an undo point, a temporary snapshot
+ * before a restore. The cluster must have a snapshot or a retention window, and
+ * a user may have only UNDO_POINT_USER_MAX undo points.
+ */
 static enum rfs_err check_user(struct apply *a, struct bytes own_names)
 {
 	if (!a->meta.history.snapshot_count && !a->meta.history.window_ns)
@@ -345,7 +380,10 @@ static enum rfs_err add_undo_point(struct apply *a, int64_t end_ns)
 	if (!has_numbers(&a->meta))
 		return RFS_ERR_FULL;
 	moment.end_ns = end_ns;
-	/* The name contains the log index, so a retry gets another name. */
+	/*
+	 * The name is taken. It contains the log index, so a retry gets another
+	 * name.
+	 */
 	if (moment_by_name(a->kv, name, &other) == RFS_ERR_OK)
 		return RFS_ERR_BUSY;
 	if (awaits_delegations(a))
@@ -386,7 +424,10 @@ enum rfs_err history_undo_point(struct apply *a)
 		return RFS_ERR_RANGE;
 	const int64_t end_ns = a->ts_ns + life_ns;
 
-	/* Undo points are keyed by their end. A retry gets another stamp. */
+	/*
+	 * Undo points are indexed by their end time, so two cannot end at the
+	 * same time. A retry gets another end time.
+	 */
 	if (moment_is_in(a->kv, KEY_EXPIRING, end_ns))
 		return RFS_ERR_BUSY;
 	return a->command->name.bytes ? prolong_undo_point(a, end_ns)
@@ -407,8 +448,12 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Sets whether the window is the default window. Its existing moments stay
- * private until they leave, so a change opens them to no further readers. */
+/*
+ * Sets whether the retention window is the default one or an administrator's.
+ * Users can read only their own files in the default window. Its existing
+ * states keep that limit until they expire, so a change opens them to no
+ * further readers.
+ */
 static void set_kind(struct apply *a, bool is_default)
 {
 	int64_t *until_ns = &a->meta.history.default_until_ns;
@@ -448,8 +493,11 @@ enum rfs_err history_set_window(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* The window begins with its first moment at or after this stamp, or else with
- * the present tree. move_window() takes the earlier moments out. */
+/*
+ * Shortens the retention window. It will begin with its first saved state at or
+ * after the log time ts_ns, or else with the present tree. move_window()
+ * removes the earlier states later.
+ */
 static void begin_at(struct apply *a, int64_t ts_ns)
 {
 	struct meta_history *history = &a->meta.history;
@@ -473,9 +521,12 @@ enum rfs_err history_forget(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* Removes the moment ts_ns from the window. The older moment answers for its
- * times from now on. That moment must know when the tree first changed, or its
- * answers would wrongly count as exact (V14). */
+/*
+ * Removes the saved state (moment) at ts_ns from the retention window. Requests
+ * for its times then get the moment at older_ns. That moment must know when the
+ * tree first changed after it, or its answers would wrongly count as exact
+ * (V14).
+ */
 static bool thin_out(struct apply *a, int64_t older_ns, int64_t ts_ns)
 {
 	struct moment moment, older;
@@ -502,9 +553,12 @@ static bool follows(struct apply *a, int64_t older_ns, int64_t ts_ns)
 	       moment_after(a->kv, KEY_WINDOW, older_ns) == ts_ns;
 }
 
-/* An item counts only if the moment still has the same neighbours, because
- * another node may have thinned the window meanwhile. Either of two adjacent
- * moments can be dispensable, but not both (V14). */
+/*
+ * Applies one item of COMMAND_THIN_WINDOW: a saved state (moment) to drop, with
+ * its two neighbours. The item is ignored if the neighbours have changed,
+ * because another node may have dropped one meanwhile. Either of two adjacent
+ * moments may be dispensable, but not both (V14).
+ */
 static bool take_item(struct apply *a, struct reader *r)
 {
 	const int64_t older_ns = (int64_t)reader_u64le(r);
@@ -544,8 +598,12 @@ bool history_is_clearing(struct kv *kv, const struct meta *meta)
 	       moment_after(kv, KEY_ENDED, 0);
 }
 
-/* The default window ages only with entries that come for other reasons, so
- * that an idle cluster writes nothing (V13). */
+/*
+ * Returns the log time at which the retention window needs a log entry to drop
+ * its oldest state; 0 for never. The default window asks for no future entry,
+ * so that an idle cluster writes nothing. It ages only with entries that come
+ * for other reasons (V13).
+ */
 static int64_t window_work_ns(struct kv *kv, const struct meta *meta)
 {
 	const int64_t end_ns =

@@ -6,14 +6,19 @@
 #include "common/check.h"
 
 #define HEAD_BYTES 32u
-/* Except in era 0, a zero byte and four times follow the name. */
+/*
+ * Unless era_ns is 0, a zero byte and four 64-bit times follow the name in a
+ * stored struct moment.
+ */
 #define DATE_BYTES 33u
 /* The record of an undo point ends with a zero byte and end_ns. */
 #define END_BYTES   9u
 #define IMAGE_BYTES (HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES + END_BYTES)
 
-/* The stamp is inverted so that the newest moment sorts first, because kv seeks
- * only forwards. */
+/*
+ * The time in the key is inverted so that the newest moment sorts first,
+ * because kv seeks only forwards.
+ */
 static struct bytes key_of(struct key *key, int64_t ts_ns)
 {
 	return key_number(key, KEY_MOMENT, ~(uint64_t)ts_ns);

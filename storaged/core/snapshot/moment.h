@@ -1,13 +1,14 @@
-/* Recovery points ("moments"): earlier states of the tree that can still be
- * read.
+/*
+ * Stores "moments": earlier states of the file tree that can still be read,
+ * such as snapshots.
  *
- * A moment is identified by a stamp, because stamps never go back. Users see
- * its cluster time. This file has its records; history.h decides when one
- * begins and ends, undo.h keeps what it shows, and timetravel.h finds it by a
- * time.
+ * A moment is identified by its "stamp", the time of the log, because that time
+ * never goes back. Users see the moment's cluster time instead. history.h
+ * decides when a moment begins and ends, undo.h keeps its content, and
+ * timetravel.h finds it by a time.
  *
- * An era is a range of stamps in which cluster time was not set back. In era 0,
- * before COMMAND_DATE_MOMENTS, the stamps themselves serve as times.
+ * An "era" is a range of stamps in which cluster time was not set back. In era
+ * 0, before COMMAND_DATE_MOMENTS, users see the stamps themselves as times.
  *
  * The functions return NOENT if there is no such moment, or the error of kv.
  */
@@ -19,32 +20,52 @@
 
 struct moment {
 	int64_t ts_ns;
-	/* The cluster time up to which the moment shows the entries of its
-	 * era. */
+	/*
+	 * The moment's time as users see it (cluster time). It shows the
+	 * changes up to this time.
+	 */
 	int64_t time_ns;
-	int64_t era_ns; /* the stamp at which its era began */
+	/*
+	 * Log time at which the moment's era began: the period since cluster
+	 * time was last set back.
+	 */
+	int64_t era_ns;
 	/* If cluster time was stepped to time_ns here, the time before the
 	 * step; otherwise 0. */
 	int64_t stepped_from_ns;
-	/* How far cluster time was from its target, while it was being
-	 * slewed. */
+	/*
+	 * How far cluster time was from the correct time while it was being
+	 * slewed towards it; 0 if it was not.
+	 */
 	int64_t unslewed_ns;
 	/* Cluster time of the first change after this moment; 0 if there was no
 	 * change, or no window at that time. */
 	int64_t changed_ns;
-	/* For an undo point, the stamp at which it ends; otherwise 0. */
+	/*
+	 * For an undo point, which is a temporary snapshot: the log time at
+	 * which it expires. Otherwise 0.
+	 */
 	int64_t end_ns;
 	uint64_t index; /* log index of the last entry that it shows */
 	/* Inodes and extent maps with this number or higher are newer than the
 	 * moment. */
 	uint64_t next_ino;
-	/* The moment's part in its inode numbers; see common/pastino.h. */
+	/*
+	 * The number that identifies this moment in the high bits of its files'
+	 * inode numbers (common/pastino.h).
+	 */
 	uint64_t tag;
-	/* Empty if the moment is only in the window. */
+	/*
+	 * The name of the snapshot or undo point. Empty if the moment belongs
+	 * only to the retention window.
+	 */
 	char name[INODE_NAME_MAX + 1];
 };
 
-/* The latest moment at or before ts_ns. Moves the cursor. */
+/*
+ * Loads the latest moment at or before the log time ts_ns. Moves the cursor of
+ * kv.
+ */
 RFS_MUST_USE enum rfs_err moment_up_to(struct kv *kv, int64_t ts_ns,
 				       struct moment *moment);
 /* Loads a moment that another record refers to. If the moment is missing, the
@@ -56,8 +77,10 @@ RFS_MUST_USE enum rfs_err moment_by_tag(struct kv *kv, uint64_t tag,
 RFS_MUST_USE enum rfs_err moment_by_name(struct kv *kv, struct bytes name,
 					 struct moment *moment);
 
-/* Loads the moment for a member of KEY_NAMED or KEY_EXPIRING that
- * moment_after() has returned. */
+/*
+ * Loads the moment for a value that moment_after() has returned from the set
+ * KEY_NAMED (snapshots) or KEY_EXPIRING (undo points).
+ */
 RFS_MUST_USE enum rfs_err moment_of_member(struct kv *kv, enum key_kind set,
 					   int64_t member_ns,
 					   struct moment *moment);
@@ -73,8 +96,11 @@ void moment_drop_name(struct kv *kv, struct moment *moment);
 /* Erases a moment, which must have no name. */
 void moment_erase(struct kv *kv, const struct moment *moment);
 
-/* The sets KEY_NAMED, KEY_WINDOW and KEY_ENDED hold the stamps of moments, in
- * order. KEY_EXPIRING holds the end_ns of undo points. */
+/*
+ * These maintain sorted sets of times. KEY_NAMED, KEY_WINDOW and KEY_ENDED hold
+ * the ts_ns of snapshots, of the retention window's moments, and of ended
+ * moments. KEY_EXPIRING holds the end_ns of undo points.
+ */
 void moment_join(struct kv *kv, enum key_kind set, int64_t ts_ns);
 void moment_leave(struct kv *kv, enum key_kind set, int64_t ts_ns);
 bool moment_is_in(struct kv *kv, enum key_kind set, int64_t ts_ns);

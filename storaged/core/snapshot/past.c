@@ -1,5 +1,9 @@
-/* Reads the tree at a recovery point. A walk merges the present keys with those
- * that have undo records, and skips those that had no value then. */
+/*
+ * Reads the file tree as it was at an earlier "moment", such as a snapshot. An
+ * undo record holds the old value of a key that has changed since. A walk
+ * merges the present keys with those that have undo records, and skips keys
+ * that had no value at the moment.
+ */
 #include "storaged/core/snapshot/past.h"
 
 #include <string.h>
@@ -29,13 +33,16 @@ static bool is_in_walk(const struct past *past, struct bytes key)
 	       end < past->offset_max + past->shift + COMMAND_CHUNK_MAX_BYTES;
 }
 
-/* Finds the next key that has an undo record. Names that were removed before
- * the moment have only older undo records, and there may be many.
- * undo_seek_since() skips all of them at once, at a cost that grows with the
- * number of later moments. It is tried each time the count of skipped keys has
- * doubled, so the cheaper way sets the cost. Extents are always skipped one by
- * one, because the result of COMMAND_COPY depends on their count and must not
- * change (F4). */
+/*
+ * Finds the next key that has an undo record, a saved old value. `passed` keys
+ * were just skipped one by one.
+ *
+ * Many names may have been removed before the past state that is being read.
+ * undo_seek_since() skips them all at once, but its cost grows with the number
+ * of later states. So it is tried each time `passed` has doubled, and the
+ * cheaper way sets the cost. Extents are always skipped one by one, because the
+ * result of COMMAND_COPY depends on their count and must not change (F4).
+ */
 static enum rfs_err next_saved(struct past *past, struct bytes from,
 			       uint64_t passed, struct bytes *key)
 {
@@ -50,8 +57,10 @@ static enum rfs_err next_saved(struct past *past, struct bytes from,
 	return undo_seek(past->present, from, key);
 }
 
-/* Finds the next key that may have a value in the moment. `passed` is the
- * number of keys that were just skipped. */
+/*
+ * Finds the next key that may have had a value in the past state being read.
+ * `passed` is the number of keys that were just skipped.
+ */
 static bool next_key(struct past *past, uint64_t passed, struct bytes *key)
 {
 	const struct bytes from = {past->from, past->from_bytes};
@@ -72,15 +81,20 @@ static void go_to(struct past *past, struct bytes key)
 	past->from_bytes = key.bytes;
 }
 
-/* Appends a 1, not a 0, to get past the key's undo records as well. */
+/*
+ * Moves the walk behind the key. The key's saved old values are stored under
+ * the key plus a 0 byte, so appending a 1 skips those too.
+ */
 static void go_after(struct past *past, struct bytes key)
 {
 	go_to(past, key);
 	past->from[past->from_bytes++] = 1;
 }
 
-/* Skips a key that had no value in the moment. Returns false if a limit ends
- * the walk here. */
+/*
+ * Skips a key that did not exist in the past state being read. Returns false if
+ * a limit on skipped keys ends the walk here.
+ */
 static bool pass(struct past *past, struct bytes key)
 {
 	uint64_t dir, cookie, map, end;
@@ -93,8 +107,12 @@ static bool pass(struct past *past, struct bytes key)
 	}
 	if (!key_is_any_pair(key, KEY_COOKIE, &dir, &cookie))
 		return true;
-	/* Cookies rise with the log index, so the following cookies are newer
-	 * too. Skip them, up to the cookies of the next part of a batch. */
+	/*
+	 * This directory entry is newer than the past state. Readdir cookies
+	 * rise with the log index in their low bits, so the following entries
+	 * are newer too. Skip all cookies with the same high bits, which hold
+	 * the position in a batch.
+	 */
 	if (undo_is_newer(key, &past->moment))
 		go_after(past, key_pair(&last, KEY_COOKIE, dir,
 					cookie | MACHINE_INDEX_MASK));
@@ -149,8 +167,11 @@ struct kv *past_enter(struct past *past, struct kv *present,
 	const bool is_snapshot = moment->name[0] && !moment->end_ns;
 
 	lift_limits(past);
-	/* An undo point is private if the window was the default window when it
-	 * was made. */
+	/*
+	 * In a private state, users can read only their own files. That applies
+	 * to all states from the time of the default retention window, even
+	 * undo points, but not to snapshots.
+	 */
 	past->is_private =
 		!is_snapshot && history_was_default(meta, moment->ts_ns);
 	past->is_forgotten =

@@ -1,19 +1,22 @@
-/* The tree at a recovery point, as a read transaction for query.h and
- * permissions.h.
+/*
+ * Presents the file tree at an earlier "moment", such as a snapshot, as a read
+ * transaction for query.h and permissions.h.
  *
- * In this transaction, inodes have their original numbers, without the moment's
- * tag (pastino_own()). A walk with the cursor stays within the inode or extent
- * map where it began. Records outside the tree, such as those of chunks, are
- * the present ones, and cannot be walked.
+ * In this transaction, inodes have their original numbers, without the bits
+ * that identify the moment (pastino_own()). A walk with the cursor stays within
+ * the inode or extent map where it began. Records outside the tree, such as
+ * those of chunks, are the present ones, and cannot be walked.
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_PAST_H
 #define RAFTFS_STORAGED_CORE_SNAPSHOT_PAST_H
 
 #include "storaged/core/snapshot/moment.h"
 
-/* A walk has to skip the records of other times. To bound that work, the caller
- * may lower offset_max, passes_left and extent_passes_left after
- * past_open(). */
+/*
+ * The state of a read in the past. A walk has to skip records that did not
+ * exist at that time. To bound that work, the caller may lower offset_max,
+ * passes_left and extent_passes_left after past_open().
+ */
 struct past {
 	uint64_t offset_max; /* content from this offset on is not needed */
 	/* Names that may still be skipped. At 0, a listing ends early. */
@@ -24,32 +27,49 @@ struct past {
 	/* Extents that may still be skipped. At 0, walks find no more
 	 * extents. */
 	uint64_t extent_passes_left;
-	/* If that limit was reached, the end of the last skipped extent;
-	 * otherwise 0. */
+	/*
+	 * If extent_passes_left reached 0, the end offset of the last skipped
+	 * extent; otherwise 0.
+	 */
 	uint64_t stop_offset;
 
-	uint64_t shift; /* the shift of the file's remap if positive; else 0 */
+	/*
+	 * Bytes by which the file's stored extents may lie beyond their file
+	 * offsets, during an unfinished change (inode.remap); otherwise 0.
+	 */
+	uint64_t shift;
 	struct kv kv;
 	struct kv *present;
 	struct moment moment;
-	/* Users may read only what they own, because the moment belongs to the
-	 * default window (past_access.h). */
+	/*
+	 * True if users may read only what they own, because this state belongs
+	 * to the default retention window (past_access.h).
+	 */
 	bool is_private;
-	/* the window has dropped the moment, which ends soon */
+	/*
+	 * True if the retention window has dropped this state, so that it ends
+	 * soon.
+	 */
 	bool is_forgotten;
 	/* the key at which the walk continues */
 	uint8_t from[KEYS_MAX_BYTES + 1];
 	size_t from_bytes;
 };
 
-/* Sets *kv to the transaction in which to read this inode. For a present inode
- * that is `present`. For an inode number of the past it is past->kv, which uses
- * the cursor of `present`. Returns STALE if the inode's moment has ended. */
+/*
+ * Sets *kv to the transaction in which to read this inode. For a present inode
+ * that is `present`. For an inode of a snapshot or other past state it is
+ * past->kv, which uses the cursor of `present`. Returns STALE if that state no
+ * longer exists.
+ */
 RFS_MUST_USE enum rfs_err past_open(struct past *past, struct kv *present,
 				    uint64_t ino, struct kv **kv);
 
-/* Like past_open(), for past->moment, which the caller has loaded. It reads
- * nothing, and the result must not be used to walk extents. */
+/*
+ * Returns a transaction that shows the tree at past->moment, which the caller
+ * has loaded. Unlike past_open(), it reads nothing, and the result must not be
+ * used to walk extents.
+ */
 struct meta;
 struct kv *past_enter(struct past *past, struct kv *present,
 		      const struct meta *meta);

@@ -1,4 +1,8 @@
-/* Compares an inode of a private recovery point with its latest state. */
+/*
+ * Decides what a user may read in a past state of the default retention window.
+ * It compares an inode's owner and permissions at that time with its latest
+ * ones.
+ */
 #include "storaged/core/snapshot/past_access.h"
 
 #include "storaged/core/auth/export.h"
@@ -6,15 +10,21 @@
 #include "storaged/core/query.h"
 #include "storaged/core/snapshot/undo.h"
 
-/* An inode as it is now, or as the last moment before its deletion shows it. */
+/*
+ * An inode as it is now, or as it was in the last saved state before its
+ * deletion.
+ */
 struct latest {
 	struct inode inode;
 	struct kv *kv; /* the transaction that has the inode's ACL */
 	struct past past;
 };
 
-/* Returns the stamp of the key's last undo record, or 0 if it has none. A busy
- * file has one for each second of the window, so this is a binary search. */
+/*
+ * Returns the log time of the key's newest saved old value (undo record), or 0
+ * if it has none. A busy file has one for each second of the retention window,
+ * so this is a binary search.
+ */
 static int64_t last_saved_ns(struct kv *kv, struct bytes key)
 {
 	int64_t found_ns = undo_after(kv, key, 0), high_ns = INT64_MAX - 1;
@@ -45,8 +55,10 @@ static bool find_latest(const struct past *past, uint64_t ino,
 	const int64_t ts_ns =
 		last_saved_ns(past->present, key_number(&key, KEY_INODE, ino));
 
-	/* The moment at ts_ns may have ended, so build it here instead of
-	 * loading its record. */
+	/*
+	 * The inode is deleted; read it in the past state at ts_ns. The record
+	 * of that state may be gone, so fill in its fields here.
+	 */
 	latest->past = *past;
 	latest->past.kv.txn = &latest->past;
 	latest->past.moment.ts_ns = ts_ns;
@@ -112,8 +124,11 @@ enum rfs_err past_access_allow(struct past *past,
 		       : RFS_ERR_OK;
 }
 
-/* Only owners see devices, pipes and sockets. The kernel opens them by their
- * old mode, without asking the mount. */
+/*
+ * Returns true for devices, pipes and sockets. In the past, only their owners
+ * may see them, because the kernel opens them by their old mode without asking
+ * the mount.
+ */
 static bool is_special(const struct inode *inode)
 {
 	return !inode_is(inode, INODE_TYPE_REGULAR) &&

@@ -1,9 +1,12 @@
-/* Who may read a private recovery point (STORAGE.md, rule V20).
+/*
+ * Limits what users may read in a "private" past state of the tree (STORAGE.md,
+ * rule V20). A past state is called a moment.
  *
- * The default window exists without anybody asking for it, so it must not give
- * any user access to more data. Its moments are private, and so are the undo
- * points that are made while it exists. The rules here apply in addition to the
- * permissions that the moment shows.
+ * The cluster keeps recent moments by default, in the "default window". Nobody
+ * has asked for them, so they must not give any user access to more data. These
+ * moments are private, and so are the undo points that are made while the
+ * default window exists. The rules here apply in addition to the permissions
+ * that the files had at the moment.
  *
  * "Then" means the moment that is read. "Now" means the present, or for a
  * deleted inode the last moment that has it. Every function moves the cursor of
@@ -15,18 +18,22 @@
 #include "storaged/core/command.h"
 #include "storaged/core/snapshot/past.h"
 
-/* Returns true if these rules apply. They do not apply to root, the present, a
- * snapshot or an administrator's window. */
+/*
+ * Returns true if the user's access to this past state is limited by this
+ * file's rules. That is never so for root, the present, a snapshot, or a
+ * retention window that an administrator has set.
+ */
 bool past_access_limits(const struct past *past,
 			const struct command_user *who);
 
-/* Returns OK if the user may read this inode of the moment, and otherwise
- * ACCESS.
+/*
+ * Returns OK if the user may read the inode `then` of a past state, and
+ * otherwise ACCESS.
  *
- * A user may read what the user owned then and owns now. Another user's
- * directory is readable only if it still gives the `wanted` bits
- * (permissions.h) now. If it has moved, the user must be able to reach its new
- * place.
+ * A user may read what the user owned at that time and still owns. Another
+ * user's directory is readable only if it still grants the `wanted` bits
+ * (permissions.h). If it has moved, the user must be able to reach its new
+ * location.
  */
 RFS_MUST_USE enum rfs_err past_access_allow(struct past *past,
 					    const struct command_user *who,
@@ -42,9 +49,10 @@ bool past_access_shows(struct past *past, const struct command_user *who,
 		       const struct inode *dir, struct bytes name,
 		       uint64_t ino);
 
-/* Returns true if the user is root, owns the inode both in the moment and now,
- * or the moment is not private. Only such a user sees all extended
- * attributes. */
+/*
+ * Returns true if the user owns the inode both in the past state and now, or if
+ * past_access_limits() is false. Only such a user sees all extended attributes.
+ */
 bool past_access_owns(struct past *past, const struct command_user *who,
 		      const struct inode *then);
 

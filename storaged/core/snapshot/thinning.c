@@ -1,14 +1,24 @@
-/* Judges one moment in each step, by the list of its undo records. */
+/*
+ * Chooses which past states (moments) the default retention window drops when
+ * it is too large. Each call examines one moment, by the list of old values
+ * that are saved for it.
+ */
 #include "storaged/core/snapshot/thinning.h"
 
 #include <sys/param.h>
 
 #include "storaged/core/snapshot/history.h"
 
-/* The first pass allows steps of 1/1024 of their age. Each further pass allows
- * four times as much. */
+/*
+ * The first pass drops a past state if the resulting gap is at most 1/1024 of
+ * its age. Each further pass allows a gap four times as large.
+ */
 #define FINEST_SHIFT 10u
-#define BOLDEST	     5u /* this pass allows any step that holds much data */
+/*
+ * The last pass. It drops any state that keeps much overwritten data, whatever
+ * gap results.
+ */
+#define BOLDEST	     5u
 #define WORTH_MAX    256u
 #define STEP_RECORDS 64u
 
@@ -22,8 +32,10 @@ static int64_t oldest_ns(struct kv *kv, const struct meta *meta)
 	return moment_after(kv, KEY_WINDOW, meta->history.since_ns - 1);
 }
 
-/* Loads the moment and the next newer one. Returns false if the moment has left
- * the window, or is its newest. */
+/*
+ * Loads the past state at ts_ns and the next newer one. Returns false if the
+ * state has left the retention window, or is its newest.
+ */
 static bool load_with_newer(struct kv *kv, int64_t ts_ns, struct neighbours *n)
 {
 	const int64_t newer_ns = moment_after(kv, KEY_WINDOW, ts_ns);
@@ -33,8 +45,10 @@ static bool load_with_newer(struct kv *kv, int64_t ts_ns, struct neighbours *n)
 	       moment_load(kv, newer_ns, &n->newer) == RFS_ERR_OK;
 }
 
-/* Returns true if the earlier moment reads the same undo record of this key as
- * `moment`, which must have one. */
+/*
+ * Returns true if the past state `earlier` uses the same saved old value of
+ * this key as `moment` does. `moment` must have a saved value for the key.
+ */
 static bool is_shared(struct kv *kv, struct bytes key,
 		      const struct moment *moment, const struct moment *earlier)
 {
@@ -58,8 +72,11 @@ static bool has_name_at(struct kv *kv, const struct moment *moment,
 	return inode.nlink > 0;
 }
 
-/* Continues to count the moment's worth. Returns true if the count is complete,
- * or above worth_max. */
+/*
+ * Continues to count the "worth" of n->moment: the number of deleted files
+ * whose last version only that past state shows. Returns true if the count is
+ * complete, or above worth_max.
+ */
 static bool count_worth(struct thinning_count *count, struct kv *kv,
 			const struct neighbours *n, uint32_t worth_max)
 {
@@ -91,9 +108,11 @@ static bool count_worth(struct thinning_count *count, struct kv *kv,
 
 /* --- data --- */
 
-/* Returns true if the moment holds more than much_bytes of overwritten data, or
- * at least STEP_RECORDS extents. Data that the oldest moment shows does not
- * count, because no coarser step frees it. */
+/*
+ * Returns true if this past state keeps more than much_bytes of overwritten
+ * data, or at least STEP_RECORDS extents. Data that the window's oldest state
+ * also shows does not count, because dropping states in between cannot free it.
+ */
 static bool holds_much(const struct thinning *thinning, struct kv *kv,
 		       const struct meta *meta, const struct moment *moment)
 {
@@ -150,8 +169,10 @@ static bool fits_pass(const struct thinning *thinning, struct kv *kv,
 	       (FINEST_SHIFT - 2 * thinning->boldness);
 }
 
-/* Examines the next moment. Returns false if the pass has reached the newest
- * moment. */
+/*
+ * Decides whether to drop the next past state (moment). Returns false if this
+ * pass over the retention window has reached the newest moment.
+ */
 static bool judge_next(struct thinning *thinning, struct kv *kv,
 		       const struct meta *meta)
 {
@@ -180,8 +201,12 @@ static bool judge_next(struct thinning *thinning, struct kv *kv,
 	return true;
 }
 
-/* Returns false if there is no bolder pass. An oldest moment without worth goes
- * before the steps get coarser than a quarter of their age. */
+/*
+ * Starts the next pass, which drops past states more readily. Returns false if
+ * there is no such pass. If the oldest state is not the last copy of any
+ * deleted file (oldest_worth is 0), the BOLDEST pass is left out. So that state
+ * is dropped before gaps exceed a quarter of their age.
+ */
 static bool begin_bolder_pass(struct thinning *thinning)
 {
 	thinning->kept_ns = 0;
@@ -220,8 +245,11 @@ enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 		thinning->oldest_ns = oldest.moment.ts_ns;
 		return THINNING_BUSY;
 	}
-	/* If the oldest moment's neighbour has gone, count again: the oldest
-	 * moment inherits its worth. */
+	/*
+	 * If the oldest state or its neighbour has gone, count oldest_worth
+	 * again. The oldest state may now be the only one that shows some of
+	 * the neighbour's deleted files.
+	 */
 	const bool is_same = thinning->oldest_ns == oldest.moment.ts_ns &&
 			     thinning->second_ns == oldest.newer.ts_ns;
 
@@ -271,8 +299,10 @@ int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta)
 	const int64_t first_ns = oldest_ns(kv, meta);
 	struct moment last;
 
-	/* Keep the moment that shows the tree at the new start of the
-	 * window. */
+	/*
+	 * Keep the saved state that shows the tree at the new start of the
+	 * retention window.
+	 */
 	if (moment_up_to(kv, first_ns + (meta->ts_ns - first_ns) / 4, &last) ==
 		    RFS_ERR_OK &&
 	    last.ts_ns > first_ns)

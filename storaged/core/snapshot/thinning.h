@@ -1,5 +1,5 @@
-/* Chooses the moments that the default window loses when it is too large
- * (STORAGE.md, V14).
+/* Chooses which past states of the tree ("moments") the default retention
+ * window drops when it takes too much space (STORAGE.md, V14).
  *
  * The *worth* of a moment is the number of deleted files whose last version
  * only that moment shows. The search goes through the window in passes. Each
@@ -14,9 +14,10 @@
  * oldest moment goes, and the search begins again. The caller stops as soon as
  * the window is small enough. It can also ask that all moments with worth stay.
  *
- * This code only reads, in short steps. Its result is the data of a
- * COMMAND_THIN_WINDOW. Each item names the neighbours that the choice relied
- * on, so the choices of two nodes cannot add up to one that neither has made.
+ * This code only reads, a little in each call. Its result is the data of a
+ * COMMAND_THIN_WINDOW. That command names each moment together with its two
+ * neighbours, and drops it only if both still exist. So two nodes that choose
+ * at the same time cannot leave a larger gap than either intended.
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_THINNING_H
 #define RAFTFS_STORAGED_CORE_SNAPSHOT_THINNING_H
@@ -25,26 +26,53 @@
 #include "storaged/core/record/meta.h"
 
 struct thinning {
-	/* A step that holds more overwritten data than this may be removed by
-	 * the boldest pass. */
+	/*
+	 * The last pass may drop any past state that keeps more bytes of
+	 * overwritten data than this.
+	 */
 	uint64_t much_bytes;
-	bool spares_worth; /* only moments without worth may go */
+	/*
+	 * If true, keep every past state that has "worth": that alone shows the
+	 * last version of a deleted file.
+	 */
+	bool spares_worth;
 
 	/* The remaining fields are initially zero. */
 	bool knows_oldest;
 	uint32_t oldest_worth;
-	int64_t oldest_ns; /* stamp of the moment with oldest_worth */
-	/* stamp of the next moment, on which oldest_worth depends */
+	/*
+	 * Log time of the oldest past state, for which oldest_worth was
+	 * counted.
+	 */
+	int64_t oldest_ns;
+	/*
+	 * Log time of the second oldest state. oldest_worth is valid only while
+	 * that state exists.
+	 */
 	int64_t second_ns;
-	uint32_t allowed_worth; /* the highest worth that this pass removes */
-	/* number of this pass; 0 has the finest steps */
+	/*
+	 * This pass drops a state only if it alone shows at most this many
+	 * deleted files.
+	 */
+	uint32_t allowed_worth;
+	/*
+	 * The number of this pass, from 0. Later passes allow larger gaps
+	 * between states.
+	 */
 	uint32_t boldness;
-	/* stamp of the last moment that this pass keeps, or 0 */
+	/*
+	 * Log time of the last state that this pass has decided to keep; 0 at
+	 * the start of a pass.
+	 */
 	int64_t kept_ns;
-	/* stamp of the last moment that this pass has examined */
+	/* Log time of the last state that this pass has examined. */
 	int64_t passed_ns;
 	struct thinning_count {
-		int64_t ts_ns; /* the moment whose worth is being counted */
+		/*
+		 * Log time of the state whose deleted files are being counted;
+		 * 0 if none.
+		 */
+		int64_t ts_ns;
 		uint64_t next_ino;
 		uint32_t worth;
 	} count;
@@ -55,32 +83,46 @@ struct thinning {
 enum thinning_result {
 	THINNING_BUSY,	 /* call again */
 	THINNING_CHOSEN, /* propose thinning_command() */
-	THINNING_LAST,	 /* the window has only one moment left */
-	THINNING_SPARED, /* spares_worth allows no further choice */
+	/* The retention window has only one past state left. */
+	THINNING_LAST,
+	/* Nothing more can be dropped while spares_worth is set. */
+	THINNING_SPARED,
 };
 
-/* Does one step of the search. Call it only while no ended moment still has
- * undo records. The state may change between two calls. An error shows in
- * kv->failed. */
+/*
+ * Does one step of the search for past states to drop. Call it only while no
+ * ended state is still being deleted. The database may change between two
+ * calls. An error shows in kv->failed.
+ */
 enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 				   const struct meta *meta);
 
-/* Returns the command for the chosen moments. It points into *thinning, and is
- * valid until the next call. */
+/*
+ * Returns the command that drops the chosen past states. It points into
+ * *thinning, and is valid until the next call.
+ */
 struct command thinning_command(const struct thinning *thinning);
 
-/* Reports how many moments the command has ended. If those are fewer than were
- * chosen, because another node was faster, the pass begins again. */
+/*
+ * Tells the search how many past states its command has dropped. If those are
+ * fewer than were chosen, because another node was faster, the pass begins
+ * again.
+ */
 void thinning_applied(struct thinning *thinning, uint64_t ended_count);
 
-/* Returns true if the window has only one moment left. */
+/* Returns true if the retention window has only one past state left. */
 bool thinning_is_last(struct kv *kv, const struct meta *meta);
 
-/* Returns true if the window shows a tree other than the present one. */
+/*
+ * Returns true if the retention window keeps a state of the tree that differs
+ * from the present one.
+ */
 bool thinning_has_past(struct kv *kv, const struct meta *meta);
 
-/* Returns the new start of the window, as a stamp, that drops about its oldest
- * quarter and at least one moment. */
+/*
+ * Returns a new start for the retention window, as a log time. It drops about
+ * the oldest quarter, and at least one past state.
+ */
 int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta);
 
 #endif

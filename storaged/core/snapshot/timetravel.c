@@ -1,5 +1,8 @@
-/* Finds a recovery point by time: walks the eras from the newest back, and
- * bisects each by stamps. */
+/*
+ * Finds the saved state of the tree (moment) for a given time. An era is a
+ * period in which cluster time was never set back. The search visits the eras
+ * from the newest back, and does a binary search by log time in each.
+ */
 #include "storaged/core/snapshot/timetravel.h"
 
 #include "storaged/core/time/entrytime.h"
@@ -9,12 +12,23 @@ struct search {
 	struct kv *kv;
 	const struct meta *meta;
 	const struct timetravel_question *question;
-	int64_t first_ts_ns; /* stamp of the window's first moment, or 0 */
-	bool is_ahead;	     /* the present era has not reached at_ns yet */
+	/*
+	 * Log time of the retention window's oldest saved state; 0 if there is
+	 * none.
+	 */
+	int64_t first_ts_ns;
+	/*
+	 * True if cluster time has not reached question->at_ns since it was
+	 * last set back.
+	 */
+	bool is_ahead;
 	bool is_found;
 	struct timetravel_answer *answer;
-	/* Cluster time before and after the step that ended the era being
-	 * searched. Both are 0 in the present era. */
+	/*
+	 * An era ends when cluster time is set back. These are the cluster
+	 * times before and after the step that ended the era being searched.
+	 * Both are 0 in the present era.
+	 */
 	int64_t from_ns, to_ns;
 };
 
@@ -31,7 +45,11 @@ static int64_t first_in_window(struct kv *kv, const struct meta *meta)
 	return moment_after(kv, KEY_WINDOW, meta->history.since_ns - 1);
 }
 
-/* The latest moment up to at_ns in the era that ends with `last`. */
+/*
+ * Finds the latest saved state whose cluster time is at most at_ns. Searches
+ * only the era that ends with `last`, in which cluster time never went back.
+ * Returns false if there is none.
+ */
 static bool bisect(struct kv *kv, const struct moment *last, int64_t at_ns,
 		   struct moment *found)
 {
@@ -69,9 +87,11 @@ void timetravel_doubt(struct timetravel_answer *answer,
 		answer->doubt = doubt;
 }
 
-/* Returns true if the answer's moment is in the window and covers the time that
- * was asked for. If cluster time stepped over that time, the answer is
- * adjusted. */
+/*
+ * Returns true if the saved state answer->moment is in the retention window and
+ * covers the time that was asked for. If cluster time stepped over that time,
+ * the answer gets a doubt, and may move to the state saved at the step.
+ */
 static bool stands_for(struct search *s, struct timetravel_answer *answer)
 {
 	const int64_t at_ns = s->question->at_ns, ts_ns = answer->moment.ts_ns;
@@ -91,16 +111,21 @@ static bool stands_for(struct search *s, struct timetravel_answer *answer)
 		return true;
 	timetravel_doubt(answer, TIMETRAVEL_SKIPPED,
 			 distance_ns(next.time_ns, next.stepped_from_ns));
-	/* Only the moment made at the step has the last changes before the
-	 * step. */
+	/*
+	 * Use the state that was saved at the clock step, because only it has
+	 * the last changes before the step.
+	 */
 	if (next.era_ns == answer->moment.era_ns)
 		answer->moment = next;
 	return at_ns < next.time_ns;
 }
 
-/* Returns true if this earlier era has a change whose date is between to_ns and
- * the time that was asked for. Otherwise the user cannot have taken that time
- * from a file or log entry of this era. */
+/*
+ * `moment` dates from before cluster time was set back to s->to_ns. Returns
+ * true if that period has a change dated between s->to_ns and the time that was
+ * asked for. Otherwise the user cannot have taken that time from a file or log
+ * entry of that period.
+ */
 static bool competes(const struct search *s, const struct moment *moment)
 {
 	return moment->time_ns >= s->to_ns ||
@@ -118,8 +143,11 @@ static void doubt_era(const struct search *s, struct timetravel_answer *answer)
 				 s->from_ns ? step_ns
 					    : distance_ns(meta_time_ns(s->meta),
 							  s->meta->ts_ns));
-		/* The shift at that time is not recorded, and a cold start
-		 * resets it. So this doubt holds at any offset. */
+		/*
+		 * This state is dated by log time. Its offset from cluster time
+		 * was not recorded, and a cold start resets that offset. So
+		 * report the doubt however small the offset seems.
+		 */
 		answer->doubt = TIMETRAVEL_STAMPS;
 	} else if (s->from_ns && (s->question->at_ns >= s->to_ns ||
 				  moment->changed_ns >= s->to_ns)) {
@@ -143,8 +171,11 @@ static void consider(struct search *s, const struct moment *moment)
 	s->is_found = true;
 }
 
-/* Searches all eras. Returns true if *s->answer is a snapshot with exactly the
- * time that was asked for. */
+/*
+ * Searches each era, a period in which cluster time was not set back, newest
+ * first. Returns true if *s->answer is a snapshot with exactly the time that
+ * was asked for.
+ */
 static bool walk(struct search *s)
 {
 	const int64_t at_ns = s->question->at_ns;
@@ -161,8 +192,11 @@ static bool walk(struct search *s)
 			}
 			consider(s, &moment);
 		}
-		/* The step that began this era has a moment as long as the
-		 * window reaches back before it. */
+		/*
+		 * Get the clock step that began this era. A state was saved at
+		 * that step, and exists as long as the retention window reaches
+		 * back before it.
+		 */
 		if (moment_up_to(s->kv, last.era_ns, &moment) == RFS_ERR_OK) {
 			s->from_ns = moment.stepped_from_ns;
 			s->to_ns = moment.time_ns;
@@ -194,8 +228,10 @@ enum rfs_err timetravel_find(struct kv *kv, const struct meta *meta,
 	if (!is_snapshot && moment->changed_ns &&
 	    moment->changed_ns <= question->at_ns)
 		answer->behind_ns = question->at_ns - moment->changed_ns + 1;
-	/* The present slew counts for every time, because it is not known since
-	 * when the clock was wrong. */
+	/*
+	 * If cluster time is being corrected now, that casts doubt on every
+	 * past time, because it is not known since when the clock was wrong.
+	 */
 	timetravel_doubt(answer, TIMETRAVEL_SLEWING,
 			 entrytime_unslewed_ns(&meta->filetime));
 	timetravel_doubt(answer, TIMETRAVEL_SLEWING, moment->unslewed_ns);

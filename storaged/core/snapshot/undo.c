@@ -1,5 +1,6 @@
-/* Saving and finding undo records, and handing them down to older moments. Each
- * undo record has two keys:
+/* Saves and finds undo records: the old values from which past states of the
+ * tree are read. When a state ends, passes its records to the next older state.
+ * Each undo record has two keys:
  *
  *	KEY_UNDO, key, 0, time	-> 0: there was no record; or 1, then its value
  *	KEY_UNDO_OF, time, key	-> empty; or 1: counts for the default window
@@ -15,7 +16,10 @@
 #include "common/check.h"
 #include "storaged/core/record/quota_usage.h"
 
-/* A stamp in a key, with the byte before it: the key's kind, or 0. */
+/*
+ * Size of a 64-bit time in a key, plus the byte before it, which is the key's
+ * kind or 0.
+ */
 #define TIME_BYTES KEYS_HEAD_BYTES
 
 /* The space that LMDB needs for the two keys of a record, beyond their
@@ -76,7 +80,10 @@ bool undo_is_newer(struct bytes key, const struct moment *moment)
 	const uint64_t number = key_first_number(key.data);
 	uint64_t cookie, quota;
 
-	/* Map 0 has extents only during chunkmap_move(). */
+	/*
+	 * No past state has extents in map 0, which is used only during
+	 * chunkmap_move().
+	 */
 	if (number == 0 || number >= moment->next_ino)
 		return true;
 	if (key_is_pair(key, KEY_QUOTA, number, &quota))
@@ -88,8 +95,10 @@ bool undo_is_newer(struct bytes key, const struct moment *moment)
 
 /* --- reading --- */
 
-/* Returns the stamp of the key's first undo record at or after ts_ns, or 0 if
- * there is none. */
+/*
+ * Finds the key's first saved old value (undo record) at or after the log time
+ * ts_ns. Returns its log time and sets *image, or returns 0 if there is none.
+ */
 static int64_t find(struct kv *kv, struct bytes key, int64_t ts_ns,
 		    struct bytes *image)
 {
@@ -221,8 +230,10 @@ enum rfs_err undo_seek_at(struct kv *kv, struct bytes from, int64_t ts_ns,
 
 /* --- extents --- */
 
-/* Does not set saved->ts_ns. Returns NOENT if the key is not that of an
- * extent. */
+/*
+ * Decodes the saved old value of an extent into *saved, except for
+ * saved->ts_ns. Returns NOENT if the key is not that of an extent.
+ */
 static enum rfs_err decode_extent(struct kv *kv, struct bytes key,
 				  struct bytes image, struct undo_extent *saved)
 {
@@ -284,8 +295,11 @@ static uint64_t stored_bytes(struct bytes key, struct bytes image)
 	return 2 * (key.bytes + TIME_BYTES) + image.bytes + OVERHEAD_BYTES;
 }
 
-/* Saves an undo record. If record_bytes is NULL, the record does not count for
- * the default window. */
+/*
+ * Saves `image` as the old value of the key for this past state. If the state
+ * has no name, the size is added to *record_bytes, the total of the default
+ * retention window. record_bytes may be NULL.
+ */
 static void add(struct kv *kv, struct bytes key, const struct moment *moment,
 		struct bytes image, uint64_t *record_bytes)
 {
@@ -313,7 +327,10 @@ static bool must_save(struct undo_writer *writer, struct bytes key)
 	       !find(writer->below, key, newest->ts_ns, &image);
 }
 
-/* Make the image of an undo record from the present value. */
+/*
+ * Encodes the key's present value as an undo record: a byte that says whether
+ * the key exists, then the value.
+ */
 static struct bytes copy_present(struct undo_writer *writer, struct bytes key)
 {
 	struct bytes value = {0};
@@ -328,9 +345,12 @@ static struct bytes copy_present(struct undo_writer *writer, struct bytes key)
 	return (struct bytes){writer->image, 1 + value.bytes};
 }
 
-/* Writes the value, or deletes the key if `value` is NULL. Key and value may
- * point into kv, and the first write invalidates such pointers. So the change
- * is written before its undo record. */
+/*
+ * Writes the value, or deletes the key if `value` is NULL, and saves the old
+ * value if a past state needs it. Key and value may point into kv, and the
+ * first write invalidates such pointers. So the change is written before the
+ * saved copy.
+ */
 static enum rfs_err change(struct undo_writer *writer, struct bytes key,
 			   const struct bytes *value)
 {
@@ -402,10 +422,13 @@ void undo_begin(struct undo_writer *writer, struct kv *below, bool keeps_quotas)
 	writer->knows_newest = false;
 }
 
-/* --- handing down --- */
+/* --- passing records to older states --- */
 
-/* Tells compaction about a saved extent that was handed down or removed. Its
- * chunk may now have dead bytes, or its neighbours may be joinable. */
+/*
+ * Tells compaction that the saved old value of an extent was deleted, or passed
+ * to an older past state. Its chunk may now have unused bytes, or its
+ * neighbours may be joinable.
+ */
 static void note_extent(struct apply *a, const struct undo_extent *saved,
 			bool is_lost)
 {
@@ -451,7 +474,8 @@ bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget)
 	struct moment older;
 
 	if (moment_up_to(a->kv, ts_ns, &older) != RFS_ERR_OK)
-		older = (struct moment){.next_ino = 0}; /* all keys are newer */
+		/* No older state exists, so none needs a record. */
+		older = (struct moment){.next_ino = 0};
 	for (; *budget > 0; --*budget) {
 		if (kv_seek(a->kv, from, &found, &value) != RFS_ERR_OK ||
 		    !key_is_named(found, KEY_UNDO_OF, (uint64_t)ts_ns, &key))

@@ -1,17 +1,19 @@
-/* Undo records: what a record of the tree was before it changed (rule V1).
+/*
+ * Undo records: the old values of records, from which past states of the tree
+ * ("moments") are read (rule V1).
  *
- * The first change of a record after a moment saves the old value, or that
- * there was none, under the record's key and the moment's time. So a moment
- * shows the first undo record at or after its own time, or the present record
- * if there is no such undo record. A saved extent keeps its chunk from being
- * freed (V2).
+ * The first change of a record after a moment saves the old value, or the fact
+ * that there was none. It is stored under the record's key and the moment's
+ * time. So a moment shows the first undo record at or after its own time. If
+ * there is no such undo record, it shows the present record. A saved extent
+ * keeps its chunk from being freed (V2).
  *
  * The record of a directory quota changes with each write, so it is saved only
  * when it is erased. A moment shows the quota's limits, but not its usage (V8).
  *
  * meta_history.record_bytes is the total size of the undo records of the
- * default window. Such a record has a mark, which it loses when a moment with a
- * name takes it over.
+ * default retention window. These records are marked. A record loses the mark
+ * when a moment with a name takes it over.
  *
  * Every function that takes a transaction moves its cursor.
  */
@@ -27,16 +29,26 @@ struct undo_writer {
 	struct kv kv;
 	struct kv *below;
 	bool keeps_quotas;
-	/* the total to update; NULL without a default window */
+	/*
+	 * Points to the total size of the default retention window's saved
+	 * values, which each save increases. NULL without a default window.
+	 */
 	uint64_t *record_bytes;
 	bool tree_changed;
 	bool knows_newest;
-	struct moment newest; /* all zero if there is no moment */
+	/*
+	 * The newest past state, for which old values are saved; all zero if
+	 * there is none.
+	 */
+	struct moment newest;
 	uint8_t image[1 + INODE_XATTR_VALUE_MAX];
 };
 
-/* Write through writer->kv from now on. The newest moment is looked up at the
- * first change of the tree, and must stay the newest from then on. */
+/*
+ * Sets up writer->kv as a wrapper of `below`; write through it from now on. The
+ * newest past state is looked up at the first change of the tree. No newer
+ * state may be added after that.
+ */
 void undo_begin(struct undo_writer *writer, struct kv *below,
 		bool keeps_quotas);
 
@@ -49,16 +61,23 @@ bool undo_covers(struct bytes key);
  * key. */
 bool undo_is_newer(struct bytes key, const struct moment *moment);
 
-/* Gets the value that a covered key had at the moment. Returns NOENT if it had
- * no record. */
+/*
+ * Gets the value that the key had in the past state `moment`. undo_covers()
+ * must be true for the key. Returns NOENT if the key did not exist then.
+ */
 RFS_MUST_USE enum rfs_err undo_get(struct kv *kv, const struct moment *moment,
 				   struct bytes key, struct bytes *value);
 
-/* Returns the stamp of the key's first undo record after ts_ns, or 0 if there
- * is none. */
+/*
+ * Returns the log time of the key's first saved old value after ts_ns, or 0 if
+ * there is none.
+ */
 int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns);
 
-/* The first key at or after `from` that has an undo record of any moment. */
+/*
+ * Finds the first key at or after `from` that has a saved old value, from any
+ * time.
+ */
 RFS_MUST_USE enum rfs_err undo_seek(struct kv *kv, struct bytes from,
 				    struct bytes *key);
 
@@ -71,9 +90,11 @@ struct undo_record {
 	struct bytes value;
 };
 
-/* Finds the first undo record at or after this key and stamp, ordered by key
- * and then by stamp. It may belong to a later key. Returns NOENT if there is
- * none. */
+/*
+ * Finds the first undo record at or after this key and log time, ordered by key
+ * and then by time. It may belong to a later key. Returns NOENT if there is
+ * none.
+ */
 RFS_MUST_USE enum rfs_err undo_seek_record(struct kv *kv, struct bytes key,
 					   int64_t ts_ns,
 					   struct undo_record *record);
@@ -82,15 +103,19 @@ RFS_MUST_USE enum rfs_err undo_seek_record(struct kv *kv, struct bytes key,
 RFS_MUST_USE enum rfs_err undo_next_record(struct kv *kv,
 					   struct undo_record *record);
 
-/* Finds the lowest key at or after `from` that has an undo record at or after
- * ts_ns. It takes two seeks for each moment since ts_ns, and returns FULL if
- * there are more than moments_max such moments. */
+/*
+ * Finds the lowest key at or after `from` that has an undo record at or after
+ * the log time ts_ns. It takes two seeks for each past state since ts_ns, and
+ * returns FULL if there are more than moments_max of them.
+ */
 RFS_MUST_USE enum rfs_err undo_seek_since(struct kv *kv, struct bytes from,
 					  int64_t ts_ns, uint64_t moments_max,
 					  struct bytes *key);
 
-/* Finds the lowest key at or after `from` that has an undo record with exactly
- * this stamp. */
+/*
+ * Finds the lowest key at or after `from` that has an undo record with exactly
+ * the log time ts_ns.
+ */
 RFS_MUST_USE enum rfs_err undo_seek_at(struct kv *kv, struct bytes from,
 				       int64_t ts_ns, struct bytes *key);
 
@@ -112,9 +137,11 @@ RFS_MUST_USE enum rfs_err undo_seek_extent(struct kv *kv,
 void undo_replace_extent(struct apply *a, const struct undo_extent *saved,
 			 uint64_t old_chunk);
 
-/* Passes the undo records of the ended moment at ts_ns to the previous moment,
- * or removes those that the previous moment does not need. Each record takes 1
- * from *budget. Returns true if no record is left. */
+/*
+ * Clears away the undo records of the ended past state at ts_ns. Each passes to
+ * the previous state if that state needs it, and is otherwise deleted. Each
+ * record takes 1 from *budget. Returns true if no record is left.
+ */
 bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget);
 
 #endif

@@ -1,5 +1,6 @@
-/* Gives each extent an owner, the only moment that shows it, and sums the bytes
- * of chunks that have only one owner. The stages:
+/* Counts the bytes that deleting each snapshot would free. The "owner" of a
+ * saved extent is the only past state that shows it. The count sums the chunk
+ * bytes that have only one owner. It reads, in this order:
  *
  *	undo records --> present extents --> chunks that have changed --> done
  */
@@ -13,10 +14,15 @@
 #include "storaged/core/machine.h"
 #include "storaged/core/snapshot/undo.h"
 
-/* An owner is the stamp of a snapshot or undo point, or one of these. */
-#define WINDOW INT64_C(-2) /* only moments without a name */
-#define SHARED INT64_C(-1) /* the present, or a named moment and another */
-#define NOBODY INT64_C(0)  /* only moments that have ended */
+/*
+ * The "owner" of some data is the only past state that shows it. It is given as
+ * the log time of a snapshot or undo point, or as one of these values.
+ */
+/* Only unnamed states of the retention window show the data. */
+#define WINDOW INT64_C(-2)
+/* The present shows the data, or a named state and another state do. */
+#define SHARED INT64_C(-1)
+#define NOBODY INT64_C(0)  /* Only states that have ended show the data. */
 
 struct use {
 	uint32_t from, to; /* offsets in the chunk */
@@ -28,7 +34,8 @@ struct chunk {
 	uint64_t id;
 	uint32_t bytes;
 	uint32_t count, capacity;
-	uint64_t expected; /* number of uses that its record counts */
+	/* The number of extents that use the chunk, according to its record. */
+	uint64_t expected;
 	struct use *uses;
 };
 
@@ -38,13 +45,17 @@ struct sum {
 	uint64_t bytes;
 };
 
-/* The two newest moments at or before until_ns. They are cached, because most
- * records have the same stamp as the previous record. */
+/*
+ * The two newest past states (moments) at or before until_ns. They are cached,
+ * because most undo records have the same time as the previous one.
+ */
 struct viewers {
 	int64_t until_ns;
 	struct moment newer, older; /* all zero if there is no such moment */
-	/* `newer` has a name and is not in the window, so its removal ends
-	 * it. */
+	/*
+	 * True if `newer` has a name and is not in the retention window, so
+	 * that deleting the name frees its data.
+	 */
 	bool ends_at_removal;
 };
 
@@ -63,16 +74,30 @@ struct unshared {
 	} stage;
 	struct undo_extent last; /* the extent that was read last */
 	struct viewers viewers;
-	/* snapshots and undo points; sorted by stamp at the end */
+	/*
+	 * The snapshots and undo points. Sorted by log time once all are read.
+	 */
 	struct named *named;
 	size_t named_count, named_capacity;
 	/* the last member read from KEY_NAMED or KEY_EXPIRING */
 	int64_t member_ns;
-	struct table chunks; /* chunks whose uses were not all met yet */
+	/*
+	 * Chunks for which the walk has found some, but not all, of the extents
+	 * that use them.
+	 */
+	struct table chunks;
 	struct table sums;
-	uint64_t inline_bytes; /* the part of WINDOW's sum in inline chunks */
+	/*
+	 * Of the bytes counted for WINDOW, those in chunks that are stored
+	 * inline.
+	 */
+	uint64_t inline_bytes;
 	uint32_t use_count, uses_max;
-	uint64_t stride; /* the sample has one in `stride` chunks */
+	/*
+	 * Only one in `stride` chunks with several uses is counted; 1 means
+	 * all.
+	 */
+	uint64_t stride;
 	bool saw_change;
 	bool lacks_memory;
 };
@@ -108,9 +133,12 @@ static int use_order(const void *left, const void *right)
 	return (a->from > b->from) - (a->from < b->from);
 }
 
-/* Credits the ranges of a shared chunk that have only one owner. `far` is the
- * use that reaches furthest so far. Uses of other owners reach to rival_to, so
- * the bytes between these two ends have one owner. */
+/*
+ * Several owners (snapshots, or the present) use this chunk. Adds each byte
+ * range that only one owner uses to that owner's sum. `far` is the use that
+ * reaches furthest so far. Uses of other owners reach to rival_to, so the bytes
+ * from rival_to to far.to have one owner.
+ */
 static void credit_parts(struct unshared *u, struct chunk *chunk)
 {
 	struct use far = {.owner = NOBODY};
@@ -158,8 +186,11 @@ static void drop(struct unshared *u, struct chunk *chunk)
 	free(chunk);
 }
 
-/* A chunk with one owner would be freed completely, so its dead bytes count
- * too. */
+/*
+ * Adds the chunk's bytes to the sums of the snapshots that use it, and forgets
+ * the chunk. If only one owner uses the chunk, its removal would free the whole
+ * chunk, so unused bytes count too.
+ */
 static void settle(struct unshared *u, struct chunk *chunk)
 {
 	const int64_t owner = owner_of_chunk(chunk);
@@ -171,8 +202,10 @@ static void settle(struct unshared *u, struct chunk *chunk)
 	drop(u, chunk);
 }
 
-/* Uses the high bits of the hash, because the low bits choose the table's
- * bucket. */
+/*
+ * Returns true if the chunk belongs to the sample. Uses the high bits of the
+ * hash, because the low bits choose the table's bucket.
+ */
 static bool is_sampled(const struct unshared *u, uint64_t id)
 {
 	return (treehash_inode(id) >> 32) % u->stride == 0;
@@ -286,8 +319,10 @@ static void step_in_named(struct unshared *u, struct kv *kv)
 		qsort(u->named, u->named_count, sizeof(*u->named), named_order);
 }
 
-/* Returns the newest named moment at or before the stamp; all zero if there is
- * none. */
+/*
+ * Returns the newest snapshot or undo point at or before the log time ts_ns;
+ * all zero if there is none.
+ */
 static struct named named_up_to(const struct unshared *u, int64_t ts_ns)
 {
 	size_t low = 0, high = u->named_count;
@@ -320,8 +355,11 @@ static bool shows(const struct moment *moment, uint64_t map, int64_t after_ns)
 	return moment->ts_ns > after_ns && map < moment->next_ino;
 }
 
-/* An undo record is shown by the moments between the previous undo record of
- * its key and its own stamp (V1). */
+/*
+ * Returns the log time of the only snapshot that shows this saved extent, or
+ * else WINDOW, SHARED or NOBODY. A saved value is visible in the past states
+ * after the key's previous saved value, up to its own time (V1).
+ */
 static int64_t owner_of(struct unshared *u, struct kv *kv,
 			const struct undo_extent *saved)
 {
@@ -406,9 +444,11 @@ static void step_in_present(struct unshared *u, struct kv *kv)
 	u->stage = IN_REST;
 }
 
-/* Handles a chunk whose uses were not all met, because it lost some during the
- * walk. A chunk that is gone does not count: compaction may have moved bytes
- * that the present still shows. */
+/*
+ * Handles a chunk for which the walk found fewer extents than expected, because
+ * some were removed meanwhile. A chunk that no longer exists is not counted:
+ * compaction may have moved bytes that present files still use.
+ */
 static void step_in_rest(struct unshared *u, struct kv *kv)
 {
 	struct chunk *chunk = table_first(&u->chunks);

@@ -1,11 +1,14 @@
-/* Counts for each snapshot the bytes that nothing else shows, which its removal
- * alone would free. The moments without a name count together, as the window.
+/*
+ * Counts for each snapshot the bytes that nothing else uses, which its removal
+ * alone would free. The unnamed states of the retention window are counted
+ * together, as one.
  *
- * No record leads from a chunk to its extents, but the chunk's record has their
- * count. So one walk reads the undo records of extents, and then as many
- * present extents as it needs. It keeps the uses of a chunk in memory until it
- * has met them all. If that takes too much memory, the walk goes on with a
- * sample of the chunks that have several uses, and the result is an estimate.
+ * No record leads from a chunk to the extents that use it, but the chunk's
+ * record has their count. So one walk reads all saved old extents, and then as
+ * many present extents as it needs. It keeps the uses of a chunk in memory
+ * until it has found them all. If that takes too much memory, the walk
+ * continues with a sample of the chunks that have several uses. The result is
+ * then an estimate.
  *
  * The walk only reads, in steps. If the state changes in between, the chunks
  * that change may be counted wrongly.
@@ -19,8 +22,10 @@
 
 struct unshared;
 
-/* The walk keeps about uses_max uses of chunks in memory, at 150 bytes each.
- * Returns NULL if out of memory. */
+/*
+ * Begins a count. It keeps up to about uses_max references from extents to
+ * chunks in memory, at 150 bytes each. Returns NULL if out of memory.
+ */
 struct unshared *unshared_new(uint32_t uses_max);
 void unshared_free(struct unshared *u); /* accepts NULL */
 
@@ -28,7 +33,7 @@ void unshared_free(struct unshared *u); /* accepts NULL */
  * called again. After NOMEM or an error of kv, the count is invalid. */
 RFS_MUST_USE enum rfs_err unshared_step(struct unshared *u, struct kv *kv);
 
-/* Returns the bytes that only the snapshot with this stamp shows. */
+/* Returns the bytes that only the snapshot with the log time ts_ns uses. */
 uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns);
 
 uint64_t unshared_window_bytes(const struct unshared *u);

@@ -1,6 +1,10 @@
-/* Follows the undo records of a path's names and inode, or those of a
- * directory's entries. Each record leads to the last moment that shows its
- * value. The next moment, or the present, tells what became of that value. */
+/*
+ * Lists the earlier versions of a path, or the names that a directory has lost.
+ * It follows the saved old values (undo records) of the path's names and inode,
+ * or of the directory's entries. Each record leads to the last past state that
+ * shows its value. The next state, or the present, tells what became of that
+ * value.
+ */
 #include "storaged/core/snapshot/versions.h"
 
 #include <string.h>
@@ -14,7 +18,7 @@
 #include "storaged/core/snapshot/past_access.h"
 #include "storaged/core/snapshot/timetravel.h"
 
-#define NOW_NS INT64_MAX /* the stamp that stands for the present */
+#define NOW_NS INT64_MAX /* The log time that stands for the present. */
 #define LIST   (PERMISSIONS_READ | PERMISSIONS_SEARCH)
 /* The most reads that the search for one directory's name may take. */
 #define NAME_READS_MAX 262144u
@@ -26,11 +30,15 @@ struct search {
 	uint64_t reads;
 	const struct versions_question *question;
 	struct meta meta;
-	bool has_one_era; /* Cluster time was not set back in the window. */
+	/* True if cluster time was not set back within the retention window. */
+	bool has_one_era;
 	bool is_full;
 };
 
-/* The tree at a moment, or the present one. It must not be copied. */
+/*
+ * The file tree in a past state, or the present one. The struct points into
+ * itself, so it must not be copied.
+ */
 struct tree {
 	struct kv *kv;
 	int64_t ts_ns;
@@ -105,8 +113,10 @@ static bool is_snapshot(const struct moment *moment)
 	return moment->name[0] && !moment->end_ns;
 }
 
-/* Returns the stamp of the first snapshot or moment of the window after ts_ns,
- * or NOW_NS if there is none. */
+/*
+ * Returns the log time of the first snapshot or state of the retention window
+ * after ts_ns, or NOW_NS if there is none.
+ */
 static int64_t stamp_after(struct search *s, int64_t ts_ns)
 {
 	const struct meta_history *history = &s->meta.history;
@@ -151,9 +161,12 @@ static void open_tree(struct search *s, int64_t ts_ns, struct tree *tree)
 		open_moment(s, &moment, tree);
 }
 
-/* Opens the last snapshot or moment of the window at or before ts_ns. Returns
- * false if there is none. A window that was turned off can leave millions of
- * other moments before ts_ns, so a binary search skips them. */
+/*
+ * Opens the last snapshot or state of the retention window at or before ts_ns.
+ * Returns false if there is none. A window that was turned off can leave
+ * millions of other states that are not deleted yet, so a binary search skips
+ * them.
+ */
 static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 {
 	struct moment moment;
@@ -179,8 +192,10 @@ static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 	return tree->ts_ns != NOW_NS;
 }
 
-/* Returns the stamp up to which later moments show the same record for this key
- * as the tree does. */
+/*
+ * Returns the log time up to which later states have the same value for this
+ * key as `tree` has; NOW_NS if it is still the same.
+ */
 static int64_t same_until_ns(struct search *s, const struct tree *tree,
 			     struct bytes key)
 {
@@ -192,8 +207,11 @@ static int64_t same_until_ns(struct search *s, const struct tree *tree,
 	return ts_ns ? ts_ns : NOW_NS;
 }
 
-/* Returns true if a search for the moment's time finds this moment. `next` is
- * the tree that follows the moment, or NULL if it is not open. */
+/*
+ * Returns true if a user who asks for moment->time_ns gets this very past
+ * state. That can fail after a step of the clock. `next` is the following
+ * state, or NULL if it is not open.
+ */
 static bool is_found_by_time(struct search *s, const struct moment *moment,
 			     const struct tree *next)
 {
@@ -212,8 +230,10 @@ static bool is_found_by_time(struct search *s, const struct moment *moment,
 	const enum rfs_err err =
 		timetravel_find(&s->kv, &s->meta, &question, &answer);
 
-	/* BUSY means that the last entry made the moment. The search will find
-	 * it after the next entry. */
+	/*
+	 * BUSY means that the last log entry made this state. A search by time
+	 * will find it after the next entry.
+	 */
 	return err ? err == RFS_ERR_BUSY : answer.moment.tag == moment->tag;
 }
 
@@ -250,7 +270,9 @@ static bool may(struct search *s, struct tree *tree, const struct inode *dir,
 		!past_access_allow(&tree->past, user, dir, wanted));
 }
 
-/* A private moment hides some names even in a directory that the user may list.
+/*
+ * Returns true if the user may see this name. The default retention window
+ * hides some names even in a directory that the user may list (past_access.h).
  */
 static bool sees_name(struct search *s, struct tree *tree, uint64_t dir_ino,
 		      struct bytes name, uint64_t ino)
@@ -291,8 +313,11 @@ static uint32_t links_of(struct kv *kv, uint64_t ino)
 	return inode_load(kv, ino, &inode) == RFS_ERR_OK ? inode.nlink : 0;
 }
 
-/* `heir` is what the next tree has in the inode's place; heir->ino is 0 if it
- * has nothing there. */
+/*
+ * Returns what became of the inode between one state and the next. `heir` is
+ * what the tree `next` has under the inode's name; heir->ino is 0 if it has
+ * nothing there.
+ */
 static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 				 const struct dirent_place *heir)
 {
@@ -306,9 +331,11 @@ static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 		       : VERSION_DELETED;
 }
 
-/* Sets the times between which the version ended. If `witness` is not 0, the
- * end of the version changed that inode. Its ctime in the next tree is then a
- * closer bound than the time of that tree. */
+/*
+ * Sets the times between which a version of a file ended; `last` is the last
+ * state that shows it. `witness` is an inode that this end must have changed,
+ * or 0. Its ctime in `next` is a closer bound than the time of `next` itself.
+ */
 static void date_end(struct search *s, const struct tree *last,
 		     struct tree *next, uint64_t witness,
 		     struct versions_found *found)
@@ -349,9 +376,9 @@ struct target {
 	/* place.ino is 0 if the path leads nowhere */
 	struct dirent_place place;
 	struct inode inode;
-	/* Moments up to this stamp have the same `place`. */
+	/* States up to this log time resolve the path to the same `place`. */
 	int64_t names_until_ns;
-	/* Moments up to this stamp have the same version. */
+	/* States up to this log time have the same version of the file. */
 	int64_t until_ns;
 };
 
@@ -450,8 +477,10 @@ static bool is_same_version(const struct target *a, const struct target *b)
 		a->inode.version == b->inode.version);
 }
 
-/* Reports the version as this tree shows it. Returns false if the user may not
- * see it there. */
+/*
+ * Passes the file's version in this tree to the caller's callback. Returns
+ * false if the user may not see it there.
+ */
 static bool offer(struct search *s, struct tree *tree, const struct tree *next,
 		  const struct target *target, struct versions_found *found)
 {
@@ -493,9 +522,11 @@ static bool offer_snapshot(struct search *s, struct bytes path,
 	       offer(s, &tree, NULL, &then, found);
 }
 
-/* Reports a version that the moments after since_ns show, up to `last`. `last`
- * is the present if no moment shows the version. `heir` is what the next tree
- * has at the path, or NULL if the version is current. */
+/*
+ * Reports one version of a file, which the past states after since_ns show, up
+ * to `last`. `last` is the present if no past state shows the version. `heir`
+ * is what the next tree has at the path, or NULL if the version is current.
+ */
 static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 			 struct tree *last, struct tree *next,
 			 const struct target *target, const struct target *heir)
@@ -523,9 +554,11 @@ static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 	offer(s, next, NULL, &now, &found);
 }
 
-/* Reports versions until the page is full. The version in progress began after
- * *since_ns, and the moments up to *done_ns are done. Returns true if no
- * version is left. */
+/*
+ * Reports versions of the path until the page of results is full. The version
+ * being examined began after the log time *since_ns, and the states up to
+ * *done_ns have been examined. Returns true if no version is left.
+ */
 static bool follow_path(struct search *s, struct bytes path, int64_t *since_ns,
 			int64_t *done_ns)
 {
@@ -604,10 +637,12 @@ struct name {
 	uint8_t data[INODE_NAME_MAX];
 };
 
-/* The walk goes depth first. In each directory it reads the undo records of the
- * entries, and then the present entries, both in the order of cookies. A
- * position contains no names, because the user may not be allowed to see some
- * of them. */
+/*
+ * The state of a depth-first search for lost names. In each directory it reads
+ * the saved old entries (undo records), and then the present entries, both in
+ * the order of readdir cookies. The position at which a client continues
+ * contains no names, because the user may not be allowed to see some of them.
+ */
 struct walk {
 	struct search s;
 	bool deleted_only;
@@ -620,13 +655,18 @@ struct walk {
 		struct name dir;
 	} levels[VERSIONS_DEPTH_MAX + 1];
 	uint64_t cookie; /* cookie of the next entry in the deepest level */
-	/* The undo records of that entry are done up to this stamp. NOW_NS
-	 * means that all undo records of the directory are done. */
+	/*
+	 * The saved old values of the entry at `cookie` have been examined up
+	 * to this log time. NOW_NS means that those of the whole directory have
+	 * been examined.
+	 */
 	int64_t done_ns;
 
 	struct name hints[HINTS]; /* cached results of find_name() */
-	/* The last path that was built: its directory, and the stamps between
-	 * which the path is valid. */
+	/*
+	 * A cache of the last path that was built: its directory, and the log
+	 * times between which the path is valid.
+	 */
 	uint64_t path_dir;
 	int64_t path_from_ns, path_until_ns;
 	size_t path_start;
@@ -659,8 +699,10 @@ static bool read_entry(struct kv *kv, uint64_t dir, uint64_t cookie,
 	return true;
 }
 
-/* Advances *cookie to an entry that has undo records. Returns false if there is
- * no such entry. */
+/*
+ * Advances *cookie to the directory's next entry that has a saved old value.
+ * Returns false if there is no such entry.
+ */
 static bool seek_changed(struct search *s, uint64_t dir, uint64_t *cookie)
 {
 	struct bytes found;
@@ -770,8 +812,11 @@ static struct bytes path_of(struct walk *w, struct tree *tree, uint64_t dir)
 
 /* --- lost names --- */
 
-/* The entry at w->cookie changed between the tree `last` and the next tree.
- * Reports it if its name was lost. */
+/*
+ * The directory entry at w->cookie changed between the past state `last` and
+ * the next state. Reports the entry if its name stopped leading to the same
+ * inode.
+ */
 static void give_if_lost(struct walk *w, uint64_t dir, struct tree *last)
 {
 	struct search *s = &w->s;
@@ -809,11 +854,15 @@ static bool is_entry_of_file(struct kv *kv, struct bytes value)
 	       place.type != INODE_TYPE_DIR;
 }
 
-/* An editor's save replaces the file in an entry, which is no deletion. Such
- * undo records are the most frequent, so they are skipped without opening their
- * moments. Starting at `record`, returns the stamp up to which the entry always
- * names a file. That is NOW_NS if it still does in the present, and 0 if not
- * even `record` names one. */
+/*
+ * Returns the log time up to which the directory entry at w->cookie always
+ * names some file, starting at its saved old value `record`. The result is
+ * NOW_NS if it still does, and 0 if not even `record` names a file.
+ *
+ * An editor's save replaces the file in an entry, which is no deletion. Such
+ * changes are the most frequent, and this lets the caller skip them without
+ * opening each past state.
+ */
 static int64_t has_files_until_ns(struct walk *w, uint64_t dir,
 				  struct undo_record record)
 {
@@ -890,8 +939,10 @@ static bool enter(struct walk *w, uint64_t cookie)
 	return true;
 }
 
-/* Advances w->cookie to the next subdirectory. Returns NOENT if there is none,
- * and BUSY if the page's limit of reads was reached first. */
+/*
+ * Advances w->cookie to the next subdirectory. Returns NOENT if there is none,
+ * and BUSY if question->reads_max was reached first.
+ */
 static enum rfs_err seek_subdir(struct walk *w)
 {
 	const uint64_t dir = w->levels[w->depth].dir.ino;
@@ -927,8 +978,11 @@ static bool is_delegated(const struct walk *w)
 				      w->levels[w->depth].dir.ino);
 }
 
-/* Does one step. Returns NOENT if the walk has ended, and BUSY if a directory
- * is delegated. */
+/*
+ * Does one step of the search. Returns NOENT if the search has ended. Returns
+ * BUSY if it meets a directory that is delegated to another client, which may
+ * have unsent changes.
+ */
 static enum rfs_err step(struct walk *w)
 {
 	if (w->done_ns != NOW_NS) {

@@ -1,5 +1,8 @@
-/* Computes cluster time's shift at each entry, and applies the commands that
- * steer it. */
+/*
+ * Computes the "shift" at each log entry: the offset from the log's internal
+ * time to cluster time, which users see. Also applies the commands that steer
+ * the shift.
+ */
 #include "storaged/core/time/entrytime.h"
 
 #include <stdlib.h>
@@ -15,8 +18,11 @@ void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 		const int64_t was_ms = time->shift_ns / NS_PER_MS;
 
 		*time = filetime_advance(*time, elapsed_ns);
-		/* Mounts of earlier releases read the shift's value and not its
-		 * line, so they need to hear when it has changed by 1 ms. */
+		/*
+		 * Mounts of earlier releases know only the present offset of
+		 * cluster time (the shift), not its rate. So they must be told
+		 * whenever it has changed by 1 ms.
+		 */
 		a->effects->time_shifted |=
 			time->line.serial &&
 			time->shift_ns / NS_PER_MS != was_ms;
@@ -73,8 +79,11 @@ void entrytime_follow(struct meta *meta, const struct machine_entry *entry)
 	meta->ts_ns = entry->ts_ns;
 }
 
-/* If the shift follows a line, the remaining correction is what the line gains
- * up to its last bend, beyond what its final rate would gain. */
+/*
+ * The clock offset may follow a piecewise linear function, time->line. The
+ * remaining correction is then what that function gains up to its last bend,
+ * minus what its final rate would gain in the same time.
+ */
 int64_t entrytime_unslewed_ns(const struct filetime *time)
 {
 	const struct shiftline *line = &time->line;

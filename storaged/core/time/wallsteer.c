@@ -1,4 +1,8 @@
-/* Turns rounds of wall clock votes into a rate, a slew or a step. */
+/*
+ * Corrects cluster time ("file time") from the nodes' votes on the date. The
+ * result is a new rate, a slew or a step of the "shift", the offset from the
+ * log's time to cluster time.
+ */
 #include "storaged/core/time/wallsteer.h"
 
 #include <stdlib.h>
@@ -6,21 +10,32 @@
 
 #include "common/check.h"
 
-/* The largest rate that an ordinary oscillator needs. It is half of the band
- * around 0, so that a slew always has room. An oscillator beyond it may need a
- * turn, an immediate change of the rate. */
+/*
+ * The largest frequency correction that an ordinary oscillator needs. It is
+ * half of the normal range of rates (the band around 0), so that a slew always
+ * fits on top. An oscillator beyond it may need a "turn", an immediate change
+ * of the rate.
+ */
 #define CRUISE_ORDINARY_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
 #define CRUISE_MAX_PPB	    (SHIFTLINE_STEEPEST_PPB / 2)
 /* Two ordinary oscillators differ by less than this. */
 #define UNLIKE_PPB 400000
-/* With this error of the rate, the whole tolerance is used up before an
- * announced order takes effect (SHIFTLINE_LEAD_NS). */
+/*
+ * A change of rate is normally announced SHIFTLINE_LEAD_NS before it takes
+ * effect. With a frequency error this large, the clock uses up its whole
+ * tolerance during that wait.
+ */
 #define LEAD_SPOILS_PPB 80000
-/* The fastest slew of a turn; a clock page catches up at the same rate. */
+/*
+ * The fastest slew for a correction that begins at once (FILETIME_TURN). The
+ * clock that programs read from shared memory catches up at the same rate.
+ */
 #define TURN_SLEW_PPB  (PPB / 12)
 #define SHORT_TREND_NS (30 * NS_PER_SEC)
-/* An error is spread over this time, if the largest rate allows. NTP clients
- * follow 10 ms in 256 s, or 40 ppm, without a step. */
+/*
+ * A clock error is slewed away over this time, if the largest rate allows. NTP
+ * clients follow 10 ms in 256 s, or 40 ppm, without a step.
+ */
 #define SPREAD_NS	    (256 * NS_PER_SEC)
 #define SPREAD_REFERENCE_NS (8 * NS_PER_SEC)
 #define SPREAD_URGENT_NS    NS_PER_SEC
@@ -30,7 +45,7 @@ static int64_t clip(int64_t value, int64_t low, int64_t high)
 	return value < low ? low : value > high ? high : value;
 }
 
-/* a * b / c, saturated at the largest shift. */
+/* Returns a * b / c, clamped to plus or minus FILETIME_SHIFT_MAX_NS. */
 static int64_t ratio(int64_t a, int64_t b, int64_t c)
 {
 	CHECK(c != 0);
@@ -59,9 +74,12 @@ static bool has_own(const struct wallsteer_round *round)
 	return round->of_reference && round->own_bound_ns > 0;
 }
 
-/* Returns the leader's own reading of UTC in place of the majority's interval,
- * because it has no error from a round trip. Returns `most` if the majority
- * contradicts that reading, or disagrees within itself. */
+/*
+ * `most` is the range of clock offsets that the majority of nodes supports.
+ * Returns the leader's own reading of UTC instead, because it has no error from
+ * a round trip. Returns `most` if the majority contradicts that reading, or
+ * disagrees within itself.
+ */
 static struct interval narrow(const struct wallsteer_round *round,
 			      struct interval most)
 {
@@ -102,8 +120,11 @@ static void extend(struct wallsteer *steer, struct wallsteer_point point)
 	steer->last = point;
 }
 
-/* A point off the trend begins a new trend, because a clock that was set says
- * nothing about the rate. */
+/*
+ * Adds a round's measured clock offset to the series from which the rate is
+ * estimated. A point far off the trend begins a new series, because a clock
+ * that was set says nothing about the rate.
+ */
 static void add_point(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct interval most)
 {
@@ -114,8 +135,10 @@ static void add_point(struct wallsteer *steer,
 	if (half_ns > tolerance_ns(round) ||
 	    (steer->count > 0 && point.ts_ns <= steer->last.ts_ns))
 		return;
-	/* A third point this close cannot show whether the clocks jumped
-	 * between the first two, so drop the first. */
+	/*
+	 * The new point is too close to the second one to show whether the
+	 * clocks jumped between the first two points. So drop the first point.
+	 */
 	if (steer->count == 2 &&
 	    point.ts_ns - steer->last.ts_ns < span_ns(steer) / 2)
 		*steer = (struct wallsteer){1, steer->last, steer->last};
@@ -134,8 +157,11 @@ static void add_point(struct wallsteer *steer,
 	extend(steer, point);
 }
 
-/* Returns the rate of the trend if it differs from the present rate by more
- * than the trend's error. Otherwise returns was_ppb. */
+/*
+ * Returns the rate that the clock offset should keep in the long run. That is
+ * the measured trend, if it differs from the present rate was_ppb by more than
+ * its measurement error. Otherwise returns was_ppb.
+ */
 static int32_t cruise_ppb(const struct wallsteer *steer,
 			  const struct wallsteer_round *round, int32_t was_ppb)
 {
@@ -145,8 +171,11 @@ static int32_t cruise_ppb(const struct wallsteer *steer,
 		clip(trend_ppb(steer), -CRUISE_MAX_PPB, CRUISE_MAX_PPB);
 	int64_t error_ppb = trend_error_ppb(steer, tolerance_ns(round) / 10);
 
-	/* An announced rate stays for minutes, so a short trend changes it only
-	 * if the difference is large. */
+	/*
+	 * Without a time reference, a new rate is announced ahead and stays for
+	 * minutes. So a short measurement changes the rate only if the
+	 * difference is large.
+	 */
 	if (!round->of_reference && span_ns(steer) < SHORT_TREND_NS)
 		error_ppb = UNLIKE_PPB + 4 * error_ppb;
 	return llabs(ppb - was_ppb) > error_ppb ? (int32_t)ppb : was_ppb;
@@ -161,8 +190,11 @@ void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
 
 	if (half_ns > FILETIME_STEP_NS)
 		return;
-	/* Also restart if the first reading was far less precise than this one,
-	 * as early in an epoch. */
+	/*
+	 * Restart the measurement after a new epoch or a clock disruption. Also
+	 * restart if the first reading was far less precise than this one, as
+	 * happens early in an epoch.
+	 */
 	if (epoch != pace->epoch || disruptions != pace->disruptions ||
 	    pace->trend.first.half_ns > 2 * half_ns + NS_PER_MS)
 		pace->trend.count = 0;
@@ -197,10 +229,13 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 	       UNLIKE_PPB + pace->error_ppb;
 }
 
-/* --- orders --- */
+/* --- orders: log commands that correct cluster time --- */
 
-/* Returns an order that keeps the line's final rate. Its slew is empty, and
- * only carries the mark for `word`. */
+/*
+ * Returns a clock correction (order) that keeps the long-term rate of `line`.
+ * Its slew has zero length. The slew's rate only encodes `word`, which says
+ * whether an administrator has set the date.
+ */
 static struct filetime_order marking(const struct shiftline *line,
 				     enum filetime_move move,
 				     enum shiftline_word word)
@@ -241,10 +276,13 @@ bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
 	       filetime_is_shift(order->amount_ns);
 }
 
-/* Builds a step if the error is too large to slew; otherwise returns false. A
- * step forward goes to the low end of the majority's interval, because being
- * late is the error that another step can repair. A step back does the same,
- * unless the clocks disagree widely. */
+/*
+ * Fills *order with a step of cluster time if the error is too large to slew;
+ * otherwise returns false. `most` is the range of offsets that the majority of
+ * clocks supports. A step forward goes to its low end, because a clock that is
+ * late can be repaired by another step forward. A step back does the same,
+ * unless the clocks disagree widely.
+ */
 static bool order_step(const struct wallvote_verdict *verdict,
 		       struct interval most, int64_t shift_ns,
 		       struct filetime_order *order)
@@ -269,7 +307,10 @@ static bool order_step(const struct wallvote_verdict *verdict,
 	return true;
 }
 
-/* The shift that the line would have at ts_ns if its slew were over. */
+/*
+ * Returns the offset of cluster time (the shift) at the log time ts_ns, as if
+ * the present slew were complete already.
+ */
 static int64_t aim_ns(struct filetime time, int64_t ts_ns)
 {
 	const int64_t end_ns = time.line.bend_ts_ns[SHIFTLINE_BENDS - 1];
@@ -292,8 +333,11 @@ static bool has_one_band(const struct shiftline *line)
 	       shiftline_band_ppb(line->rate_ppb[1]) == band_ppb;
 }
 
-/* Limits extra_ppb so that rate_ppb plus the result stays in the band of
- * rate_ppb. */
+/*
+ * Limits extra_ppb so that rate_ppb plus the result stays in the same band as
+ * rate_ppb. A band is the range, 1000 ppm wide, within which the rate may
+ * normally change.
+ */
 static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 {
 	const int64_t band_ppb = shiftline_band_ppb(rate_ppb);
@@ -305,13 +349,18 @@ static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 	return clip(extra_ppb, low_ppb - rate_ppb, high_ppb - rate_ppb);
 }
 
-/* The majority's interval and the line, both for the present stamp. */
+/*
+ * The input for a decision to slew, valid at the log time ts_ns. `most` is the
+ * range of clock offsets that the majority of nodes supports, and `time` has
+ * the offset in use.
+ */
 struct course {
 	struct interval most;
 	struct filetime time;
 	int64_t ts_ns;
 	int64_t room_ns;
-	int32_t cruise_ppb; /* the rate of the majority's clocks */
+	/* The rate of the majority's clocks relative to log time. */
+	int32_t cruise_ppb;
 };
 
 static struct interval most_after(const struct course *c, int64_t after_ns)
@@ -319,9 +368,11 @@ static struct interval most_after(const struct course *c, int64_t after_ns)
 	return wallsteer_moved(c->most, 0, after_ns, c->cruise_ppb);
 }
 
-/* Returns the correction that is needed after_ns from now. It aims at the
- * middle of the majority's interval, or a little inside the nearer end of a
- * wide interval. */
+/*
+ * Returns the correction that cluster time needs after_ns from now. It aims at
+ * the middle of the range that the majority of clocks supports. If that range
+ * is wide, it aims a little inside the nearer end.
+ */
 static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 {
 	const struct interval then = most_after(c, after_ns);
@@ -333,10 +384,12 @@ static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 	       filetime_advance(c->time, after_ns).shift_ns;
 }
 
-/* Returns true if the line needs no order. A fast slew misses its aim by the
- * delay of its entry, so it is corrected only near its end. Once it has ended,
- * an order must remove it from the line, because followers of earlier releases
- * cannot read it. */
+/*
+ * Returns true if cluster time needs no new correction. A fast slew misses its
+ * aim by the delay of its log entry, so it is corrected only near its end. Once
+ * a fast slew has ended, a new correction must remove it from `line`, because
+ * time followers of earlier releases cannot read it.
+ */
 static bool is_on_course(const struct course *c, int64_t after_ns)
 {
 	const struct shiftline *line = &c->time.line;
@@ -353,9 +406,12 @@ static bool is_on_course(const struct course *c, int64_t after_ns)
 		aim_ns(c->time, c->ts_ns + after_ns));
 }
 
-/* A turn changes the rate at once, which counts as a disruption on clock pages
- * that show the shift. So without a reference, a turn is used only for an
- * unusual oscillator that an announced order cannot correct. */
+/*
+ * Returns true if the rate of cluster time must change at once (a "turn"),
+ * instead of being announced ahead. Programs that read cluster time see a turn
+ * as a disruption. So without a time reference, a turn is used only for an
+ * unusual oscillator that an announced change cannot correct.
+ */
 static bool needs_turn(const struct wallsteer_round *round,
 		       const struct course *c)
 {
@@ -376,7 +432,11 @@ static bool needs_turn(const struct wallsteer_round *round,
 		       llabs(wanted_ppb) / 4;
 }
 
-/* The majority and the line are compared where an order would take effect. */
+/*
+ * Fills *order with a slew towards the majority's clocks. Returns false if none
+ * is needed or possible. The error is computed for the time at which the slew
+ * would begin.
+ */
 static bool order_slew(const struct wallsteer_round *round, struct course c,
 		       struct filetime_order *order)
 {
@@ -414,8 +474,11 @@ bool wallsteer_decide(struct wallsteer *steer,
 	if (round->verdict.is_held || !filetime_is_shift(most.low_ns) ||
 	    !filetime_is_shift(most.high_ns))
 		return false;
-	/* End the hold on the administrator's date. This order changes no value
-	 * of the line, so it need not be announced ahead. */
+	/*
+	 * The hosts' clocks have caught up with the date that the administrator
+	 * set, so that date need not override them any more. This command
+	 * changes neither offset nor rate, so it need not be announced ahead.
+	 */
 	if (shiftline_word(&time.line) == SHIFTLINE_WORD_HELD &&
 	    round->verdict.rank != EVIDENCE_WORD) {
 		*order = marking(&time.line, FILETIME_BEND, SHIFTLINE_WORD_SET);
@@ -435,8 +498,10 @@ bool wallsteer_decide(struct wallsteer *steer,
 	    !order_slew(round, (struct course){most, time, ts_ns, room_ns, ppb},
 			order))
 		return false;
-	/* Oscillators wander, so the next rate is computed from later rounds
-	 * only. */
+	/*
+	 * The rate has changed. Oscillators wander, so compute the next rate
+	 * from later measurements only.
+	 */
 	if (order->cruise_ppb != was_ppb)
 		*steer = (struct wallsteer){1, steer->last, steer->last};
 	return true;

@@ -1,10 +1,14 @@
-/* Steers file time (cluster time) by the voters' wall clocks. It decides
- * whether a round of votes calls for an "order": a log entry that changes the
- * line of the shift (common/filetime.h, wallvote.h).
+/*
+ * Steers cluster time ("file time") by the nodes' wall clocks. Cluster time is
+ * the log's internal time (the "stamp") plus an offset, the "shift". The shift
+ * follows a piecewise linear function, its "line" (common/filetime.h). This
+ * module decides whether a round of votes (wallvote.h) calls for an "order": a
+ * log entry that changes the line.
  *
- * The rounds of one leader show how its oscillator runs against the majority.
- * An order sets that rate and slews the remaining error away. So orders become
- * rare, and the rate of file time changes little between them.
+ * The rounds of one leader show how fast its oscillator runs against the
+ * majority's clocks. An order sets that rate and slews the remaining error
+ * away. So orders become rare, and the rate of cluster time changes little
+ * between them.
  */
 #ifndef RAFTFS_STORAGED_CORE_TIME_WALLSTEER_H
 #define RAFTFS_STORAGED_CORE_TIME_WALLSTEER_H
@@ -16,20 +20,31 @@
 
 struct wallsteer_round {
 	struct wallvote_verdict verdict;
-	int64_t ts_ns; /* the stamp at which the round began */
-	/* The votes are readings of a reference. Clock pages then show that
-	 * reference and not the shift, so a change need not be announced
-	 * ahead. */
+	int64_t ts_ns; /* log time at which the round of votes began */
+	/*
+	 * True if the votes are readings of an external time reference.
+	 * Programs then get that reference's time and not cluster time, so a
+	 * change of cluster time need not be announced ahead.
+	 */
 	bool of_reference;
-	/* The leader's own vote, and the error bound to UTC on its clock page.
-	 * own_bound_ns is 0 if the page has no such bound. */
+	/*
+	 * The leader's own vote, as a range of offsets from log time, and the
+	 * largest error of its clock against UTC. own_bound_ns is 0 if that
+	 * error is not known.
+	 */
 	struct interval own;
 	int64_t own_bound_ns;
 };
 
-/* All zero at the start of an epoch. */
+/*
+ * The leader's measurements of the clock rate. All zero when a new node begins
+ * to define the log's time (a new epoch).
+ */
 struct wallsteer {
-	/* number of rounds from `first` to `last`, on one trend */
+	/*
+	 * The number of measurements from `first` to `last`, which all fit one
+	 * steady rate.
+	 */
 	uint32_t count;
 	struct wallsteer_point {
 		int64_t ts_ns;
@@ -38,55 +53,76 @@ struct wallsteer {
 	} first, last;
 };
 
-/* Returns true and fills *order if the round calls for an order. Returns false
- * if no order is needed, or none is possible now. `time` must be valid for the
- * present stamp ts_ns. The same round may be passed again. */
+/*
+ * Returns true and fills *order if this round of clock votes calls for a
+ * correction of cluster time. Returns false if none is needed, or none is
+ * possible now. `time` must be valid for the present log time ts_ns. The same
+ * round may be passed again.
+ */
 bool wallsteer_decide(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct filetime time,
 		      int64_t ts_ns, struct filetime_order *order);
 
-/* Builds the order for `raftfs clock set`: step by by_ns, and keep that date
- * even if the hosts' clocks disagree. `time` must be valid for the present
- * stamp ts_ns. Returns false if the new date is not between EVIDENCE_LEAST_NS
- * and FILETIME_SET_MAX_NS. */
+/*
+ * Builds the correction for `raftfs clock set`: step by by_ns, and keep that
+ * date even if the hosts' clocks disagree. `time` must be valid for the present
+ * log time ts_ns. Returns false if the new date is not between
+ * EVIDENCE_LEAST_NS and FILETIME_SET_MAX_NS.
+ */
 bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 		   struct filetime_order *order);
 
-/* Returns the error of file time that is left uncorrected if the clock page has
- * this bound to UTC. */
+/*
+ * Returns how large an error of cluster time is left uncorrected, if the node's
+ * own clock is within bound_ns of UTC.
+ */
 int64_t wallsteer_room_ns(int64_t bound_ns);
 
-/* The rate of file time against one node's raw clock. Initially all zero. */
+/*
+ * Measures the rate of cluster time against one node's CLOCK_MONOTONIC_RAW.
+ * Initially all zero.
+ */
 struct wallsteer_pace {
 	uint64_t epoch;
 	uint32_t disruptions;
-	struct wallsteer trend; /* the stamps against the raw clock */
+	struct wallsteer trend; /* log time against the raw clock */
 	int64_t ppb, error_ppb;
 };
 
-/* Adds a measurement. Every node calls this with readings of its clock page,
- * and with the shift's line for the epoch of those readings. */
+/*
+ * Adds a measurement of the rate: at the raw time raw_ns, log time was within
+ * `stamp`. Every node calls this with readings of its own clock. `line` is the
+ * offset from log time to cluster time for the epoch of those readings.
+ */
 void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
 			uint32_t disruptions, int64_t raw_ns,
 			struct interval stamp, const struct shiftline *line);
 
-/* Builds the first order of a new leader whose oscillator runs at a clearly
- * different rate than the last leader's. The order keeps the rate of file time
- * as it was, and needs no votes. Returns false if no order is needed. */
+/*
+ * Builds the first clock correction of a new leader whose oscillator runs at a
+ * clearly different rate than the last leader's. The correction keeps the rate
+ * of cluster time as it was, and needs no votes. Returns false if none is
+ * needed.
+ */
 bool wallsteer_take_over(const struct wallsteer_pace *pace,
 			 const struct shiftline *line,
 			 struct filetime_order *order);
 
-/* A cold start has added guessed_ns of downtime at the stamp began_ts_ns. The
- * line's rate was applied to that time too, but the rate corrects an
- * oscillator, and none was running. Builds an order that takes this gain back.
- * Returns false if the gain is small, or if the line has changed since. */
+/*
+ * After all nodes were down, a cold start has added guessed_ns of downtime to
+ * log time, at began_ts_ns. The frequency correction was applied to that
+ * downtime too, although no oscillator was running. Builds a step that takes
+ * this gain back. Returns false if the gain is small, or if the clock was
+ * corrected since.
+ */
 bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
 				int64_t guessed_ns,
 				struct filetime_order *order);
 
-/* Extrapolates a shift that was voted at the stamp asof_ts_ns to the stamp
- * ts_ns, at the rate ppb. */
+/*
+ * Extrapolates a range of clock offsets that was measured at the log time
+ * asof_ts_ns to the log time ts_ns, at the rate ppb.
+ */
 static inline struct interval wallsteer_moved(struct interval shift,
 					      int64_t asof_ts_ns, int64_t ts_ns,
 					      int64_t ppb)

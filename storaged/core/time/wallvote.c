@@ -1,4 +1,7 @@
-/* Chooses a node's answer, and turns a round of answers into evidence. */
+/*
+ * The nodes vote on the date. This file chooses which clock a node votes with,
+ * and lets the leader weigh a round of votes.
+ */
 #include "storaged/core/time/wallvote.h"
 
 #include <stdlib.h>
@@ -6,8 +9,10 @@
 
 #include "common/check.h"
 
-/* Within this time after a step, timesyncd has seen the step and withdrawn its
- * clock's earlier vote. */
+/*
+ * Within this time after a step of cluster time, timesyncd has noticed the step
+ * and withdrawn its clock's earlier vote.
+ */
 #define SEEN_NS (5 * NS_PER_SEC)
 
 /* --- a voter --- */
@@ -17,9 +22,12 @@ static bool is_within(int64_t a_ns, int64_t b_ns, int64_t room_ns)
 	return llabs(a_ns - b_ns) <= room_ns;
 }
 
-/* Returns the time with which this node votes as UTC, or 0 if it has none. A
- * steered host answers with its wall clock in holdover, and after a jump of UTC
- * that the host has not made. So file time jumps only when the host does. */
+/*
+ * Returns the time that this node submits as its reading of UTC, or 0 if it has
+ * none. A host whose wall clock is steered to UTC submits that clock in two
+ * cases: while its reference is lost (holdover), and after a jump of UTC that
+ * the host has not followed. So cluster time jumps only when the host does.
+ */
 static int64_t utc_answer_ns(const struct wallvote_host *host)
 {
 	if (host->utc_ns != 0 &&
@@ -33,10 +41,13 @@ static int64_t utc_answer_ns(const struct wallvote_host *host)
 	return 0;
 }
 
-/* Returns true if the wall clock may vote although a reference is configured.
- * File time that has had UTC is better than a wall clock that nothing corrects.
- * But a steered clock was right until the shutdown, and has counted the time
- * without power. */
+/*
+ * Returns true if the wall clock may vote in place of a configured time
+ * reference that does not answer. Normally it may not: cluster time that has
+ * once followed UTC is better than a wall clock that nothing corrects. But a
+ * steered clock was right until the shutdown, and has counted the time without
+ * power.
+ */
 static bool may_stand_in(const struct wallvote_host *host)
 {
 	if (host->file_ns == 0 || host->age_ns < WALLVOTE_REFERENCE_PATIENCE_NS)
@@ -48,8 +59,11 @@ static bool may_stand_in(const struct wallvote_host *host)
 		!is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS));
 }
 
-/* A clock that is steered to file time must not correct file time. The two
- * would preserve any error of the rate, and drift away together. */
+/*
+ * Returns how much this host's wall clock counts as evidence for the date. A
+ * clock that is steered to cluster time must not correct cluster time. The two
+ * would preserve any error of the rate, and drift away together.
+ */
 static enum evidence_worth clock_worth(const struct wallvote_host *host)
 {
 	if (host->worth == EVIDENCE_LOST)
@@ -77,12 +91,17 @@ struct wallvote_answer wallvote_answer(const struct wallvote_host *host)
 
 /* --- the leader --- */
 
-/* A round, and the shift at its beginning. */
+/*
+ * A round of clock votes, and the offset from log time to cluster time at its
+ * beginning.
+ */
 struct count {
 	const struct wallvote_round *round;
 	int64_t shift_ns;
-	/* The stamp of the administrator's word if it is held or recent;
-	 * otherwise INT64_MIN. */
+	/*
+	 * Log time at which the administrator set the date, if that was recent
+	 * or the date still overrides the clocks. Otherwise INT64_MIN.
+	 */
 	int64_t word_ts_ns;
 };
 
@@ -107,8 +126,10 @@ static bool reads_utc(const struct count *c, const struct wallvote *vote)
 	return vote->is_utc;
 }
 
-/* Returns true if the vote shows the administrator's date. A clock that was set
- * by hand after the word may be less exact. */
+/*
+ * Returns true if the voter's clock agrees with the date that the administrator
+ * gave the cluster. A clock that was set by hand after that may be less exact.
+ */
 static bool shows_word(const struct count *c, const struct wallvote *vote)
 {
 	return shows(c, vote,
@@ -116,8 +137,10 @@ static bool shows_word(const struct count *c, const struct wallvote *vote)
 						     : FILETIME_STEP_NS);
 }
 
-/* Returns true if some nodes have UTC and the vote is far from all of them. UTC
- * from a minority cannot move file time, but no wall clock may overrule it. */
+/*
+ * Returns true if some nodes have UTC and the vote is far from all of them. UTC
+ * from a minority cannot move cluster time, but no wall clock may overrule it.
+ */
 static bool contradicts_utc(const struct count *c, const struct wallvote *vote)
 {
 	bool has_utc = false;
@@ -133,9 +156,12 @@ static bool contradicts_utc(const struct count *c, const struct wallvote *vote)
 	return has_utc;
 }
 
-/* Returns false for votes that are out of date. A steered clock that has not
- * followed a step yet must not undo that step. Nor must a clock that was set
- * before the administrator's last word. */
+/*
+ * Returns false for clock votes that are out of date. A steered clock that has
+ * not yet followed a step of cluster time must not undo that step. Nor may a
+ * clock count that was set before the administrator last set the cluster's
+ * date.
+ */
 static bool is_current(const struct count *c, const struct wallvote *vote)
 {
 	if (vote->worth == EVIDENCE_STEERED &&
@@ -198,9 +224,12 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 			   weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY,
 	};
 
-	/* A step back breaks the order of ctimes (F6). So it is used only for
-	 * the administrator's word, to undo the guess of a cold start, or for a
-	 * date that is far off. */
+	/*
+	 * A step back breaks the order of ctimes (F6), so slewing is preferred.
+	 * Small steps back are allowed only for a date that the administrator
+	 * set, or to undo the downtime that a cold start guessed. Otherwise the
+	 * date must be far off.
+	 */
 	verdict.slewed_ns =
 		all.rank == EVIDENCE_WORD ||
 				verdict.most.high_ns >= round->past_shift_ns

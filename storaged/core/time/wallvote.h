@@ -1,10 +1,12 @@
-/* The vote on file time (common/filetime.h): each voter's answer, and how the
- * leader weighs the answers by the ranking of evidence (common/evidence.h).
+/*
+ * The nodes' vote on cluster time ("file time", common/filetime.h). This covers
+ * each voter's answer, and how the leader weighs the answers by the ranking of
+ * evidence (common/evidence.h).
  *
- * A date that the administrator has set, the "word", is recorded as a mark in
- * the shift's line (common/shiftline.h). The word outranks the hosts' clocks
- * until a majority of them shows that date. From then on these clocks keep the
- * date.
+ * A date that the administrator has set is called the "word". It is recorded
+ * together with the offset of cluster time (common/shiftline.h). The word
+ * outranks the hosts' clocks until a majority of them shows that date. From
+ * then on these clocks keep the date.
  */
 #ifndef RAFTFS_STORAGED_CORE_TIME_WALLVOTE_H
 #define RAFTFS_STORAGED_CORE_TIME_WALLVOTE_H
@@ -13,15 +15,21 @@
 #include "common/filetime.h"
 #include "common/interval.h"
 
-/* A smaller error is not worth a log entry. */
+/*
+ * An error of cluster time below this is not worth a log entry to correct it.
+ */
 #define WALLVOTE_TOLERANCE_NS (10 * NS_PER_MS)
-/* The references get this long to answer before a wall clock stands in. */
+/*
+ * After a start, the configured time references get this long to answer. Only
+ * then may the wall clock vote in their place.
+ */
 #define WALLVOTE_REFERENCE_PATIENCE_NS (20 * NS_PER_SEC)
 
 /* The clocks of one node at one instant; times are Unix time. */
 struct wallvote_host {
-	int64_t file_ns; /* file time; 0 if this node does not know it */
-	int64_t utc_ns;	 /* 0 if this node has no bound to UTC */
+	int64_t file_ns; /* cluster time; 0 if this node does not know it */
+	/* UTC; 0 if this node has no reading with a known error */
+	int64_t utc_ns;
 	int64_t wall_ns;
 	/* The wall clock without timesyncd's corrections, and its weight as
 	 * evidence. `worth` is EVIDENCE_ABSENT if timesyncd has not reported
@@ -30,7 +38,7 @@ struct wallvote_host {
 	enum evidence_worth worth;
 	bool steers;	    /* the option discipline_system_clock */
 	bool follows_utc;   /* the clock is steered to UTC, also in holdover */
-	bool follows_files; /* own_ns is steered to file time */
+	bool follows_files; /* own_ns is steered to cluster time */
 	bool has_reference;
 	bool had_utc;	/* the node has had UTC since this process started */
 	int64_t age_ns; /* the time since this process started */
@@ -44,13 +52,16 @@ struct wallvote_answer {
 
 struct wallvote_answer wallvote_answer(const struct wallvote_host *host);
 
-/* An answer as the leader has measured it. */
+/* One node's vote on the date, as the leader has measured it. */
 struct wallvote {
-	struct interval shift; /* bounds of the voter's time minus the stamps */
+	/* Bounds for the voter's clock minus the log's time. */
+	struct interval shift;
 	enum evidence_worth worth;
 	bool is_utc;
-	/* The stamp at which the voter's clock was last set; 0 if it was not
-	 * set since its boot. */
+	/*
+	 * Log time at which the voter's clock was last set; 0 if it was not set
+	 * since its boot.
+	 */
 	int64_t set_ts_ns;
 };
 
@@ -60,27 +71,41 @@ struct wallvote_round {
 	const struct wallvote *votes;
 	uint32_t count; /* number of votes; at most voter_count */
 	uint32_t voter_count;
-	int64_t ts_ns; /* the stamp at which the round began */
-	/* The shift without the jump of a cold start, while no majority has
-	 * confirmed that jump. Otherwise INT64_MAX. */
+	int64_t ts_ns; /* log time at which the round began */
+	/*
+	 * After a cold start, cluster time jumps by the guessed downtime. This
+	 * is the offset from log time to cluster time without that jump, until
+	 * a majority has confirmed the jump. Otherwise INT64_MAX.
+	 */
 	int64_t past_shift_ns;
 };
 
 struct wallvote_verdict {
 	enum evidence_rank rank;
-	struct interval most; /* shifts that the evidence allows */
-	int64_t floor_ns;     /* no step may end at a lower shift */
-	/* Evidence that is earlier by up to this much is followed by a slew,
-	 * not by a step back. */
+	/*
+	 * The range of offsets from log time to cluster time that the votes
+	 * allow.
+	 */
+	struct interval most;
+	/* A step must not make that offset lower than this. */
+	int64_t floor_ns;
+	/*
+	 * If cluster time is ahead of the votes by up to this much, it is
+	 * slewed instead of being stepped back.
+	 */
 	int64_t slewed_ns;
-	/* The administrator's date still holds; `most` is from weaker
-	 * evidence. */
+	/*
+	 * True if the date that the administrator set still overrides the
+	 * clocks. `most` is then from weaker evidence.
+	 */
 	bool is_held;
-	bool confirms; /* a majority confirms that file time is not ahead */
+	bool confirms; /* A majority confirms that cluster time is not ahead. */
 };
 
-/* Weighs a round of votes. `time` may be for any stamp since the round
- * began. */
+/*
+ * Weighs a round of votes on the date. `time` is the state of cluster time at
+ * any log entry since the round began.
+ */
 struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 				       const struct filetime *time);
 

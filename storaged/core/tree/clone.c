@@ -1,4 +1,7 @@
-/* Runs each item of a CLONE as the command that makes its name. */
+/*
+ * Applies COMMAND_CLONE, which copies a list of files from a snapshot or other
+ * past state. Each item runs as an ordinary MKDIR, SYMLINK, MKNOD or LINK.
+ */
 #include "storaged/core/tree/clone.h"
 
 #include <string.h>
@@ -17,7 +20,10 @@
  * content nor extended attributes. */
 #define XATTRS_MAX	 64u
 #define XATTRS_MAX_BYTES 8192u
-/* The most extents of other moments that the search may skip. */
+/*
+ * The most extents from other times that the search for a source file's extents
+ * may skip.
+ */
 #define PASSES_MAX 2048u
 
 /* The source of a copy. Its names and values are copied into `room`, because a
@@ -215,7 +221,10 @@ enum rfs_err clone_run(struct apply *a)
 	const bool has_item = clone_list_next(&r, &item);
 
 	CHECK(has_item);
-	/* The result can only describe consecutive inode numbers. */
+	/*
+	 * The result reports the new inodes as a first number and a count. So
+	 * stop if the next number would not be consecutive.
+	 */
 	const enum rfs_err err =
 		a->meta.next_ino == result.first_ino + a->part
 			? run_item(a, &item, &result.is_last_bare)

@@ -15,7 +15,10 @@
 #include "storaged/core/record/stamp.h"
 #include "storaged/core/session/leases.h"
 
-/* The most extents of other moments that a copy from the past may skip. */
+/*
+ * The most extents from other times that a copy from a snapshot or other past
+ * state may skip.
+ */
 #define PASSES_MAX 16384u
 
 static enum rfs_err check_regular(const struct inode *inode)
@@ -26,7 +29,10 @@ static enum rfs_err check_regular(const struct inode *inode)
 					       : RFS_ERR_INVALID;
 }
 
-/* A regular file that is to be written to. */
+/*
+ * Loads the command's inode, and checks that it is a regular file that the user
+ * may write.
+ */
 static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 {
 	enum rfs_err err = inode_load(a->kv, a->command->ino, inode);
@@ -38,8 +44,10 @@ static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 
 /* ---- setattr --------------------------------------------------------- */
 
-/* Returns the offset at which the file's extents end. That may be beyond the
- * size, where an earlier truncation has left dead extents. */
+/*
+ * Returns the offset at which the file's stored extents end. That may be beyond
+ * the size, if the extents of an earlier truncation are not all deleted yet.
+ */
 static uint64_t end_of_map(const struct inode *inode)
 {
 	return inode->remap.to > inode->size_bytes ? inode->remap.to
@@ -50,7 +58,10 @@ static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
 
-	/* A truncation to 0 never waits, because it drops the whole map. */
+	/*
+	 * A truncation to 0 never waits, because it discards the file's whole
+	 * map of extents at once.
+	 */
 	if (!(command->set_mask & COMMAND_SET_SIZE) ||
 	    command->size_bytes == 0 ||
 	    command->size_bytes >= inode->size_bytes)
@@ -221,9 +232,12 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 	return RFS_ERR_OK;
 }
 
-/* Returns true if an outage delayed the write, and its stamp may count without
- * a file delegation. Others may have read the file meanwhile, so the stamp must
- * be later than the ctime: the write must still change the times. */
+/*
+ * Returns true if the write may use the time at which the mount accepted it,
+ * because an outage has delayed it. This needs no file delegation. Others may
+ * have read the file meanwhile, so that time must be later than the ctime: the
+ * write must still change the file's times.
+ */
 static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 {
 	const int64_t stamp_ns = a->command->mtime_ns;
@@ -232,10 +246,12 @@ static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 	       stamp_ns < a->file_ns - STAMP_LATE_NS;
 }
 
-/* Returns true if the file gets the time that the command carries. Programs may
- * have seen that time already, so it must not change at the commit (Q4). That
- * happens only under a file delegation, which an outage may have ended
- * since. */
+/*
+ * Returns true if the file gets the mtime that the write command carries,
+ * instead of the time of the commit. Programs may have seen that mtime already,
+ * so it must not change (Q4). They can see it only under a file delegation,
+ * which an outage may have ended since.
+ */
 static bool has_stamp(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
@@ -301,7 +317,10 @@ enum rfs_err content_write_set(struct apply *a)
 
 /* ---- fallocate ------------------------------------------------------- */
 
-/* Take a range out, or put a hole in; what follows moves. */
+/*
+ * Collapses a range of the file, or inserts a hole, as fallocate(2) does. The
+ * data after the range moves.
+ */
 static enum rfs_err move_content(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;
@@ -397,9 +416,12 @@ static bool overlaps(const struct command *command, uint64_t bytes)
 	       to < from + bytes;
 }
 
-/* The search through the past reached its limit. Shorten the range to the part
- * that is certain: the extents that were found, or else a hole that no later
- * extent can reach. */
+/*
+ * Call this when the search for a past file's extents has reached its limit.
+ * Shortens *range to the part that is certain: the extents that were found, or
+ * else a hole that no later extent can reach. Returns NOTSUP if nothing is
+ * certain.
+ */
 static enum rfs_err keep_known(const struct past *past,
 			       const struct inode *source,
 			       struct chunkmap_range *range)
@@ -419,8 +441,10 @@ static enum rfs_err keep_known(const struct past *past,
 	return RFS_ERR_OK;
 }
 
-/* Share up to *bytes of the source, and set *bytes to the amount that was
- * shared. The inode is not saved. */
+/*
+ * Copies up to *bytes from the source into `inode` by sharing the source's
+ * chunks. Sets *bytes to the amount that was copied. The inode is not saved.
+ */
 static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 			  const struct inode *source, struct inode *inode,
 			  uint64_t *bytes)
@@ -448,8 +472,10 @@ static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 	return RFS_ERR_OK;
 }
 
-/* `kv` is the present or past state that has the source, or NULL if the
- * source's moment is missing. */
+/*
+ * Does the copy. `kv` is the present or past state that has the source file, or
+ * NULL if that past state no longer exists.
+ */
 static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 {
 	const struct command *command = a->command;
@@ -484,8 +510,10 @@ static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 	return RFS_ERR_OK;
 }
 
-/* A source whose moment is missing gives NOENT, as it does on older nodes that
- * know no moments. */
+/*
+ * A source in a snapshot or other past state that no longer exists gives NOENT.
+ * Older nodes, which know no past states, give the same error.
+ */
 enum rfs_err content_copy(struct apply *a)
 {
 	struct past past;

@@ -8,27 +8,38 @@
  * has to wait (bounds.h). Those that need a regular file return ISDIR for a
  * directory, and INVALID for other types. */
 
-/* COMMAND_SETATTR. An empty mask changes nothing. */
+/* Applies COMMAND_SETATTR. An empty set_mask changes nothing. */
 enum rfs_err content_setattr(struct apply *a);
 
-/* COMMAND_WRITE and _WRITE_RANGES. FBIG: an append past INODE_SIZE_MAX; BUSY:
- * base_version is outdated; also the errors of chunkmap_check(). Zero bytes
- * change nothing. */
+/*
+ * Applies COMMAND_WRITE and _WRITE_RANGES. Returns FBIG for an append past
+ * INODE_SIZE_MAX, BUSY if the file's version is not command.base_version, or an
+ * error of chunkmap_check(). A write of zero bytes changes nothing.
+ */
 enum rfs_err content_write(struct apply *a);
 enum rfs_err content_write_set(struct apply *a);
 
-/* COMMAND_FALLOCATE. Reserves nothing: extends, makes holes, or moves what is
- * there. INVALID: the range to take out, or the place to insert one, is not
- * within the file; FBIG. */
+/*
+ * Applies COMMAND_FALLOCATE. It reserves no space; it only extends the file,
+ * makes holes, or moves data. Returns INVALID if the range to collapse, or the
+ * offset for an insertion, is not within the file. Returns FBIG if the file
+ * would get too large.
+ */
 enum rfs_err content_fallocate(struct apply *a);
 
-/* COMMAND_COPY. INVALID: the ranges overlap in one file; FBIG; DQUOT.
- * NOTSUP: the source is of the past, and too many extents were written over its
- * next MiB since; the caller has to read and write. */
+/*
+ * Applies COMMAND_COPY, as for copy_file_range(2). Returns INVALID if the
+ * ranges overlap in one file; FBIG; or DQUOT. Returns NOTSUP if the source is a
+ * past version, and too many extents were written over its next MiB since. The
+ * caller then has to copy by reading and writing.
+ */
 enum rfs_err content_copy(struct apply *a);
 
-/* COMMAND_ACCESSED. Inodes that have changed since are left alone, and so are
- * those that the user may not read. */
+/*
+ * Applies COMMAND_ACCESSED, which sets the atime of files that were read. It
+ * skips inodes that have changed since the read, and those that the user may
+ * not read.
+ */
 enum rfs_err content_accessed(struct apply *a);
 
 #endif

@@ -14,21 +14,38 @@
 /* Create the root directory in an empty state. */
 void namespace_make_root(struct apply *a);
 
-/* COMMAND_CREATE, MKDIR, MKNOD, SYMLINK. EXIST; CREATE: ISDIR. */
+/*
+ * Applies COMMAND_CREATE, _MKDIR, _MKNOD and _SYMLINK. Returns EXIST if the
+ * name exists. A CREATE without COMMAND_EXCL returns the existing file instead,
+ * or ISDIR for a directory.
+ */
 enum rfs_err namespace_make(struct apply *a);
 
-/* COMMAND_MAKE_UNNAMED. */
+/*
+ * Applies COMMAND_MAKE_UNNAMED: creates an open file without a name, as for
+ * O_TMPFILE.
+ */
 enum rfs_err namespace_make_unnamed(struct apply *a);
 
-/* COMMAND_PUT. EXIST: the name is there (EXCL), or is no regular file; ISDIR;
- * else as chunkmap_check(). */
+/*
+ * Applies COMMAND_PUT: creates a file with its content, or replaces the
+ * content. Returns EXIST if the name exists and the command has COMMAND_EXCL,
+ * or if it is no regular file. Other errors are ISDIR and those of
+ * chunkmap_check().
+ */
 enum rfs_err namespace_put(struct apply *a);
 
-/* COMMAND_LINK. NOENT: no such target, or one that has lost its names; PERM: a
- * directory; EXIST; MLINK. */
+/*
+ * Applies COMMAND_LINK. Returns NOENT if the target does not exist or has lost
+ * all its names, PERM if it is a directory, EXIST, or MLINK.
+ */
 enum rfs_err namespace_link(struct apply *a);
 
-/* COMMAND_UNLINK: ISDIR. COMMAND_RMDIR: NOTDIR, NOTEMPTY. Both: NOENT. */
+/*
+ * These apply COMMAND_UNLINK and COMMAND_RMDIR. Both return NOENT if the name
+ * does not exist. The first can also return ISDIR, and the second NOTDIR or
+ * NOTEMPTY.
+ */
 enum rfs_err namespace_unlink(struct apply *a);
 enum rfs_err namespace_rmdir(struct apply *a);
 
@@ -40,8 +57,10 @@ RFS_MUST_USE enum rfs_err namespace_load_dir(struct kv *kv, uint64_t ino,
 /* Save a directory whose names have changed, with a new mtime and ctime. */
 void namespace_touch_dir(struct apply *a, struct inode *dir);
 
-/* Lower the inode's link count. After its last name, the inode is deleted or
- * becomes an orphan. */
+/*
+ * Lowers the inode's link count. After its last name, the inode is deleted, or
+ * is kept without a name while it may be open.
+ */
 void namespace_lose_name(struct apply *a, struct inode *inode);
 
 #endif

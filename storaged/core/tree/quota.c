@@ -8,10 +8,16 @@
 #include "storaged/core/record/overdraft.h"
 #include "storaged/core/record/shown.h"
 
-#define COVERED_MAX 8192u /* extents that one entry looks at */
+/*
+ * The most extents that one log entry examines to find the overwritten part of
+ * a write.
+ */
+#define COVERED_MAX 8192u
 
-/* The progress of counting one directory: the quota that it is counted for, and
- * the cookie of the last counted name. */
+/*
+ * The progress of adding one directory's existing files to a quota: the quota's
+ * number, and the readdir cookie of the last counted name.
+ */
 struct walk {
 	uint64_t quota;
 	uint64_t cookie;
@@ -66,7 +72,10 @@ static void add_uncounted(struct kv *kv, uint64_t quota, int64_t change)
 	quota_usage_save(kv, &ledger);
 }
 
-/* The names in this directory are to be counted for its quota. */
+/*
+ * Schedules the files in this directory to be added to its quota's usage by
+ * later log entries.
+ */
 static void count_later(struct apply *a, const struct inode *dir)
 {
 	struct walk walk;
@@ -259,7 +268,10 @@ static enum rfs_err set_user(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/* The directory and all below it count for this quota from here on. */
+/*
+ * Makes the directory count for this quota. Later log entries do the same for
+ * everything below it.
+ */
 static void assign(struct apply *a, struct inode *dir, uint64_t quota)
 {
 	dir->quota = quota;
@@ -299,8 +311,10 @@ static enum rfs_err set_dir(struct apply *a)
 	if (clears(a->command, err ? NULL : &ledger))
 		return err ? RFS_ERR_NODATA : clear_dir(a, &dir, &ledger);
 	if (!err) {
-		/* Erase the record before changing it, because moments save the
-		 * old limits only when a record is erased (undo.h). */
+		/*
+		 * Erase the record before changing it. Snapshots keep a quota's
+		 * old limits only when its record is erased (undo.h).
+		 */
 		quota_usage_erase(a->kv, &ledger);
 		set_limits(a, &ledger);
 		return RFS_ERR_OK;
@@ -334,10 +348,12 @@ static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
 				      bytes);
 }
 
-/* Returns OK if the quota has room, or may have room after a wait. The holder
- * of a delegation may have freed room that the log does not show yet. So
- * delegations with a reservation must end before any refusal; *awaited then
- * gets the quota's number. */
+/*
+ * Returns OK if the quota has room, or may have room after a wait. A mount with
+ * a directory delegation may have freed room that the log does not show yet. So
+ * the command first waits for all delegations that have reserved room here;
+ * *awaited then gets the quota's number.
+ */
 static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 				 uint64_t number, uint64_t files,
 				 uint64_t bytes, uint64_t *awaited)
@@ -352,9 +368,12 @@ static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 				     a->ts_ns);
 }
 
-/* Every refusal for lack of room is decided here. The wait ends by the entries'
- * stamps, in the state machine. So the refusal is recorded, and a repetition of
- * the command cannot succeed later. */
+/*
+ * Checks that the files and bytes fit into the directory quota and the user's
+ * quota. Returns OK, DQUOT, or HELD if the command must wait for room. The
+ * state machine itself ends that wait, by log time. So a refusal is recorded,
+ * and a repetition of the command cannot succeed later.
+ */
 static enum rfs_err ask_strictly(struct apply *a, uint64_t quota, uint64_t uid,
 				 uint64_t files, uint64_t bytes)
 {
@@ -370,7 +389,10 @@ static enum rfs_err ask_strictly(struct apply *a, uint64_t quota, uint64_t uid,
 	return err ? err : apply_wait(a, MACHINE_WAIT_ROOM);
 }
 
-/* A change that a mount has accepted may overdraw the quotas. */
+/*
+ * Checks that the files and bytes fit into both quotas. A change that a mount
+ * has already reported as done to a program may exceed them (overdraft.h).
+ */
 static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
 			uint64_t files, uint64_t bytes)
 {
@@ -485,8 +507,12 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 		return RFS_ERR_OK;
 	const uint64_t bytes = quota_usage_bytes(&a->meta, inode);
 
-	/* Outside a batch, a new owner's quota may not be overdrawn: the mount
-	 * has accepted only the data of a WRITE_SET. */
+	/*
+	 * Check the new owner's quota. It may be exceeded only by a change
+	 * under a directory delegation (a->hold). Otherwise the mount has
+	 * reported only the data of a WRITE_SET as done, and not the change of
+	 * owner.
+	 */
 	return a->hold != 0 ? ask(a, 0, command->uid, 1, bytes)
 			    : ask_strictly(a, 0, command->uid, 1, bytes);
 }
@@ -507,12 +533,17 @@ static bool is_far_beyond(struct kv *kv, uint64_t quota)
 	       exceeds_by(ledger.files, ledger.files_max, OVERDRAFT_FILES_MAX);
 }
 
-/* Returns true if a subtree or a second link may cross the border of a quota.
- * Only a late part of a batch may do so. A holder never crosses a border that
- * it knows, so the quota must be newer than the delegation. For a metered
- * sender that is verified; both numbers are log indexes. The size of a subtree
- * is unknown, and such a sender could pile up subtrees between two quotas
- * without end. So neither quota may be far beyond its limit. */
+/*
+ * Returns true if a subtree or a second hard link may move into another quota.
+ * Only a delegated change that arrives after its delegation was broken may do
+ * so.
+ *
+ * A mount never crosses a quota's border that it knows, so the quota must be
+ * newer than the delegation. For an untrusted ("metered") sender that is
+ * verified; both numbers are log indexes. The size of a subtree is unknown, and
+ * such a sender could pile up subtrees between two quotas without end. So
+ * neither quota may be far beyond its limit.
+ */
 static bool may_cross(struct apply *a, const struct inode *inode,
 		      const struct inode *parent)
 {
@@ -563,16 +594,18 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 	     (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1)) &&
 	    !may_cross(a, inode, parent))
 		return RFS_ERR_XDEV;
-	/* No regular file may move into an overdrawn quota. Even an empty file
-	 * may have data that a mount has accepted, so a user could bring in
-	 * data without end. */
+	/*
+	 * No regular file may move into a quota that was allowed to exceed its
+	 * limit. Even an empty file may have unsent data in a mount, which the
+	 * quota cannot refuse later. So a user could bring in data without end.
+	 */
 	if (inode_is(inode, INODE_TYPE_REGULAR) && !a->overdraft.is_allowed &&
 	    overdraft_is_open(a->kv, parent->quota))
 		return RFS_ERR_DQUOT;
 	return ask(a, parent->quota, 0, 1, quota_usage_bytes(&a->meta, inode));
 }
 
-/* ---- keeping numbers right ------------------------------------------- */
+/* --- maintaining inode.quota --- */
 
 uint64_t quota_inherit(struct apply *a, const struct inode *parent)
 {
@@ -593,7 +626,10 @@ void quota_move(struct apply *a, struct inode *inode,
 	if (quota == quota_usage_number(a->kv, inode))
 		return;
 	inode->quota = quota;
-	/* Only a late part takes a subtree out of all quotas. */
+	/*
+	 * Recount the subtree for its new quota. It can leave all quotas (quota
+	 * is 0) only by a change that arrives after its delegation was broken.
+	 */
 	if ((quota || a->overdraft.is_allowed) && has_names(inode))
 		count_later(a, inode);
 }

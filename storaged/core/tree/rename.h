@@ -4,9 +4,11 @@
 
 #include "storaged/core/apply.h"
 
-/* A path of PATH_MAX (4096) bytes has at most this many levels. A rename must
- * look for the moved directory among the ancestors of its new place. This limit
- * bounds the cost of that search for one log entry. */
+/*
+ * A path of PATH_MAX (4096) bytes has at most this many levels. A rename must
+ * check that a moved directory is not an ancestor of its new parent. This limit
+ * bounds the cost of that search for one log entry.
+ */
 #define RENAME_LEVELS_MAX 2048u
 
 /* Applies COMMAND_RENAME. If both names lead to the same inode, it returns OK

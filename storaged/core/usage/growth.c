@@ -1,4 +1,7 @@
-/* Keeps hourly samples, and compares the present with two of them. */
+/*
+ * Estimates how fast disk usage grows. It keeps hourly samples, and compares
+ * the present usage with that of a day ago and a week ago.
+ */
 #include "storaged/core/usage/growth.h"
 
 #include "common/units.h"

@@ -1,11 +1,13 @@
-/* How fast the use of a disk grows, from hourly samples of the last week.
+/*
+ * Estimates how fast the use of a disk grows, from hourly samples of the last
+ * week.
  *
- * The estimate is the faster of two means: over the last day and over the last
- * week. Whole days cancel a daily cycle. The day shows a new writer, and the
- * week outlasts a quiet weekend. With a shorter history, the mean covers all of
- * it.
+ * The estimate is the higher of two mean rates: over the last day and over the
+ * last week. Using whole days cancels a daily cycle. The day's rate shows a new
+ * writer soon, and the week's rate is not hidden by a quiet weekend. With a
+ * shorter history, the mean covers all samples.
  *
- * Samples are dated by the wall clock, so that they outlast a reboot.
+ * Samples are dated by the wall clock, so that they stay valid after a reboot.
  */
 #ifndef RAFTFS_STORAGED_CORE_USAGE_GROWTH_H
 #define RAFTFS_STORAGED_CORE_USAGE_GROWTH_H
@@ -43,8 +45,11 @@ struct growth_rate growth_rate(const struct growth *growth,
 			       const struct growth_sample *now,
 			       enum growth_kind kind);
 
-/* The image is a version (u32) and the samples (three u64 each), little-endian.
- * Another version reads as an empty history. */
+/*
+ * Encode and decode the samples. The format is a version (u32), then three u64
+ * for each sample, all little-endian. Data with another version is read as
+ * having no samples.
+ */
 void growth_write(const struct growth *growth, struct writer *writer);
 void growth_read(struct growth *growth, struct reader *reader);
 

@@ -1,4 +1,7 @@
-/* Walks the records of the quotas, and ranks them by their fuller limit. */
+/*
+ * Reads all quotas, and ranks them by how full they are in bytes or in files,
+ * whichever is fuller.
+ */
 #include "storaged/core/usage/quota_scan.h"
 
 #include <string.h>
@@ -25,9 +28,11 @@ static bool has_driver_dir(struct kv *kv, uint64_t dir, const char *name)
 	       inode_is(&found, INODE_TYPE_DIR);
 }
 
-/* Count the volumes below `root`, unless they are counted already. Returns
- * false if the directory is no root of volumes, or the table of roots is
- * full. */
+/*
+ * Adds the volumes in `root` to volume_count, unless they are counted already.
+ * Returns false if `root` is not a directory in which a volume driver (CSI or
+ * Docker) keeps its volumes, or if scan->roots is full.
+ */
 static bool take_root(struct quota_scan *scan, struct kv *kv,
 		      const struct inode *root)
 {

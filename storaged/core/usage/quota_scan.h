@@ -1,8 +1,10 @@
-/* Counts quotas and volumes, and finds the fullest of each kind.
+/*
+ * Counts quotas and container volumes, and finds the fullest of each kind.
  *
  * A scan goes in steps of bounded cost, each in a transaction of its own. It
- * recognises volumes by the layout in SERVICES.md. Volumes without a quota are
- * counted below the drivers' default roots, and beside a volume that has one.
+ * recognises volumes by the directory layout in SERVICES.md. A volume without a
+ * quota is counted in two cases: if it is in a driver's default directory, or
+ * in the same directory as a volume with a quota.
  */
 #ifndef RAFTFS_STORAGED_CORE_USAGE_QUOTA_SCAN_H
 #define RAFTFS_STORAGED_CORE_USAGE_QUOTA_SCAN_H
