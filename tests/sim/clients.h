@@ -1,27 +1,35 @@
-/* Clients: one operation at a time each, retried until it has an answer.
+/*
+ * The clients of the Raft scenarios. Each runs one operation at a time, and
+ * retries it until it has an answer.
  *
  * A client opens a session before its first write. A write whose outcome is
  * unknown is retried with the same session and sequence number. Some clients
- * give up for ever: their write stays open, and they come back with a new
- * session. Cuts between nodes do not concern clients:
- * a deposed leader still hears them.
+ * give up for ever: their write keeps an unknown outcome, and they come back
+ * with a new session. Partitions between nodes do not affect clients, so a
+ * deposed leader still hears them.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENTS_H
 #define RAFTFS_TESTS_SIM_CLIENTS_H
 
 #include "tests/sim/node.h"
 
-/* Further client slots (NODE_CLIENTS) are for the probes of the last phase. */
+/*
+ * The number of ordinary clients. The remaining slots up to NODE_CLIENTS are
+ * for clients_probe().
+ */
 #define CLIENTS_COUNT 6
 
-/* Start them; they go on until clients_stop(). */
+/* Starts the clients; they run until clients_stop(). */
 void clients_init(struct world *world);
 void clients_stop(struct world *world);
 
-/* One-way delay between a client and a node. */
+/* Draws the one-way delay between a client and a node, in ns. */
 int64_t clients_delay(struct world *world);
 
-/* Last phase: one write by any node, one read on every node. */
+/*
+ * Starts the check that the cluster has recovered from the faults: one write
+ * through any node, and one read on every node.
+ */
 void clients_probe(struct world *world);
 bool clients_probes_done(const struct world *world);
 

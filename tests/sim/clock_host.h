@@ -1,4 +1,7 @@
-/* timesyncd around its core: exchanges, timeouts, the clock page. */
+/*
+ * The simulated timesyncd around the real clock core: it sends the time
+ * exchanges, runs their timeouts, and publishes the clock.
+ */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_HOST_H
 #define RAFTFS_TESTS_SIM_CLOCK_HOST_H
 
@@ -9,12 +12,17 @@ void clock_host_start(struct world *world, struct node *node);
 void clock_host_reload(struct world *world, struct node *node);
 void clock_host_stop(struct node *node);
 
-/* The machine wakes: its raw clock goes on from raw_ns. timesyncd notices when it
- * looks, up to 20 ms later; until then the pages are as they were. */
+/*
+ * Wakes the machine from a suspend; its raw clock goes on from raw_ns.
+ * timesyncd notices the suspend up to 20 ms later. Until then, the
+ * shared-memory pages keep their old content.
+ */
 void clock_host_woken(struct world *world, struct node *node, int64_t raw_ns);
 
-/* The raw clock jumps by jump_ns. That is noticed at once; if no timesyncd
- * runs, the page's readers notice it. */
+/*
+ * Makes the raw clock jump by jump_ns. timesyncd notices that at once. If no
+ * timesyncd runs, the readers of its shared-memory page notice it.
+ */
 void clock_host_disrupt(struct world *world, struct node *node,
 			int64_t jump_ns);
 

@@ -1,9 +1,11 @@
-/* Which rules a run exercised: a set of seeds that never meets a rule proves
- * nothing about it.
+/*
+ * Counts which situations a simulator run has exercised. A set of seeds that
+ * never meets a rule proves nothing about it.
  *
- * Rows are counted per seed and summed by main.c, which fails a large set of
- * seeds when an essential row stayed at 0. The counts come from a core's
- * effects and views, never from its private state.
+ * Each row of the table below is counted per seed, and main.c sums the counts.
+ * A large set of seeds fails if a row that is marked essential stayed at 0. The
+ * counts come from the outputs of the code under test, never from its private
+ * state.
  */
 #ifndef RAFTFS_TESTS_SIM_COVERAGE_H
 #define RAFTFS_TESTS_SIM_COVERAGE_H
@@ -162,7 +164,7 @@ enum coverage {
 		COVER_COUNT
 };
 
-/* What this node was before a step. */
+/* A node's Raft state before a step, to find out what the step has changed. */
 struct coverage_before {
 	enum raft_role role;
 	uint64_t term;
@@ -173,8 +175,10 @@ struct coverage_before {
 
 struct coverage_before coverage_before(const struct node *node);
 
-/* Count a step. The host's view and effects must still be that step's
- * results. */
+/*
+ * Counts what one step of the node's Raft core has exercised. node->host.view
+ * and node->host.effects must still be that step's results.
+ */
 void coverage_step(struct world *world, struct node *node,
 		   const struct raft_event *event,
 		   const struct coverage_before *before);

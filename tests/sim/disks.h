@@ -1,9 +1,10 @@
-/* A disk under one raftd: hard state, snapshot header, and a log written
- * asynchronously, in order.
+/*
+ * The simulated disk of one raftd. It has the hard state (term and vote), the
+ * snapshot header, and a log that is written asynchronously, in order.
  *
- * What was queued but not flushed is lost at a crash, except for a random
- * prefix (torn tail): a truncation that was not flushed may be undone too.
- * After the end of the process alone, or a failed sync, the page cache shows
+ * Queued writes that were not flushed are lost at a crash, except for a random
+ * prefix (a torn tail). So a truncation that was not flushed may be undone too.
+ * After a crash of the process alone, or a failed sync, the page cache shows
  * more than the disk holds. raftd reads that at its next start, and writes it
  * again. A power cut before that loses the cached part.
  */
@@ -33,11 +34,22 @@ struct disk {
 	/* What a start would read from the page cache. Used while raftd is
 	 * down. */
 	struct factlog cached;
-	/* The boot of the machine whose page cache has `cached`. */
+	/*
+	 * The machine's boot number when `cached` was made. After a reboot,
+	 * `cached` is void.
+	 */
 	uint64_t cached_boot;
-	struct factlog platter;	 /* what a power cut leaves, if only_cached */
-	bool only_cached;	 /* part of the log is not on the disk */
-	/* While there is a floor: the log as it was before the damage. */
+	/*
+	 * If only_cached is set: the part of the log that a power cut would
+	 * leave.
+	 */
+	struct factlog platter;
+	/* True if part of the log is only in the page cache. */
+	bool only_cached;
+	/*
+	 * While the log is damaged and not repaired: the log as it was before
+	 * the damage.
+	 */
 	struct factlog acked;
 	/* The index of a bad record that raftd has not noticed yet, or 0. */
 	uint64_t damaged_from;
@@ -58,7 +70,10 @@ void disks_init(struct disk *disk);
 void disks_append(struct disk *disk, const struct fact *fact);
 void disks_truncate(struct disk *disk, uint64_t from);
 
-/* A snapshot replaced the log; durable at once, queued writes are void. */
+/*
+ * Replaces the log with a snapshot. That is durable at once, and queued writes
+ * are dropped.
+ */
 void disks_reset(struct disk *disk, const struct raft_snapshot_meta *meta,
 		 const struct fact *base);
 
@@ -73,14 +88,20 @@ bool disks_start_flush(struct world *world, struct disk *disk,
 /* End the running flush: the writes that it covered are durable. */
 void disks_finish_flush(struct disk *disk);
 
-/* The last durable entry that no queued truncation will take back. */
+/*
+ * Returns the index of the last durable entry that no queued truncation will
+ * remove.
+ */
 uint64_t disks_settled(const struct disk *disk);
 
-/* How long a write of the hard state takes. */
+/* Returns how long a write of the hard state (term and vote) takes. */
 int64_t disks_hard_state_ns(struct world *world, const struct disk *disk);
 
-/* The process or the power is lost. A random prefix of the queue reaches the
- * disk. A longer prefix stays in the page cache until the machine reboots. */
+/*
+ * Simulates the loss of the process or of power. A random prefix of the queued
+ * writes reaches the disk. A longer prefix stays in the page cache until the
+ * machine reboots.
+ */
 void disks_crash(struct world *world, uint32_t node, struct disk *disk);
 /* raftd reads its log at a start, and writes again what may be only in the page
  * cache. */

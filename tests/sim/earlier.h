@@ -1,5 +1,7 @@
-/* Makes a core act like a release before 0.18.0, which knows no promises
- * (raftd/core/renewal.h), by changing the messages that it sends and receives.
+/*
+ * Makes a Raft core act like a release before 0.18.0, by changing the messages
+ * that it sends and receives. Such a release knows no "promises", the answers
+ * by which followers renew the leader's lease (raftd/core/renewal.h).
  */
 #ifndef RAFTFS_TESTS_SIM_EARLIER_H
 #define RAFTFS_TESTS_SIM_EARLIER_H
@@ -23,8 +25,12 @@ static inline void earlier_send(struct raft_message *m)
 static inline void earlier_receive(struct raft_message *m)
 {
 	if (m->type == RAFT_MSG_VOTE)
-		/* That release votes without waiting for its promise to end
-		 * (G10), as if every candidate knew promises. */
+		/*
+		 * That release votes without waiting for the end of the lease
+		 * that it has helped to renew (G10). The present core does so
+		 * too if the candidate knows about such renewals, so pretend
+		 * that it does.
+		 */
 		m->vote.promises = true;
 	else
 		earlier_send(m);

@@ -1,4 +1,7 @@
-/* Which handler serves which event, and in which process it runs. */
+/*
+ * Passes each event of the simulator to its handler, in the simulated process
+ * that it belongs to.
+ */
 #ifndef RAFTFS_TESTS_SIM_EVENTS_H
 #define RAFTFS_TESTS_SIM_EVENTS_H
 

@@ -12,8 +12,10 @@
 
 #include "raftd/core/raft.h"
 
-/* The most data that an entry has in the Raft scenarios; a membership is the
- * largest. */
+/*
+ * The most bytes of data that a log entry has in the Raft scenarios. An entry
+ * with a membership is the largest.
+ */
 #define FACT_BYTES 208
 
 struct world;
@@ -25,8 +27,11 @@ struct fact {
 	enum raft_entry_kind kind;
 	uint32_t bytes;
 	const struct fact *previous; /* NULL for the entry at index 1 */
-	/* The newest entry of each kind up to and including this one, or NULL:
-	 * a membership, a lease setting, and a term's first entry. */
+	/*
+	 * The newest entry of three kinds, up to and including this entry; NULL
+	 * if there is none. The kinds are a membership, a change of the lease
+	 * duration, and a term's first entry.
+	 */
 	const struct fact *config;
 	const struct fact *lease;
 	const struct fact *first;
@@ -34,10 +39,11 @@ struct fact {
 };
 
 struct facts {
-	struct fact **table; /* open addressing by (index, term) */
+	struct fact **table; /* all entries; a hash table by (index, term) */
 	uint64_t count, capacity;
 
-	const struct fact **committed; /* by index, from 1 */
+	/* the committed entries by index, from 1 */
+	const struct fact **committed;
 	/* For each index, the term of the leader that committed it. */
 	uint64_t *commit_term;
 	uint64_t committed_last, committed_capacity;
@@ -45,9 +51,11 @@ struct facts {
 
 void facts_init(struct world *world);
 
-/* Returns the fact for an entry that a node has after `previous`, which is NULL
- * for the first entry. Reports a violation if another node has a different
- * entry with that index and term. */
+/*
+ * Returns the one shared record (the fact) for an entry that a node has after
+ * `previous`, which is NULL for the first entry. Reports a violation if another
+ * node has a different entry with that index and term.
+ */
 const struct fact *facts_intern(struct world *world, uint32_t node,
 				const struct raft_entry *entry,
 				const struct fact *previous);
@@ -58,14 +66,19 @@ const struct fact *facts_find(const struct world *world, uint64_t index,
 
 struct raft_entry facts_entry(const struct fact *fact);
 
-/* Append the fact to the cluster's committed log. The caller has checked that
- * this is allowed. */
+/*
+ * Appends the entry `fact` to the cluster's committed log. The caller has
+ * checked that this is allowed.
+ */
 void facts_commit(struct world *world, const struct fact *fact,
 		  uint64_t leader_term);
 const struct fact *facts_committed(const struct world *world, uint64_t index);
 
-/* A row of facts: indexes first .. first + count - 1, after `base` (the fact
- * at first - 1; NULL at the beginning). */
+/*
+ * A node's log, as pointers to the shared records of its entries (facts). It
+ * has the indexes first .. first + count - 1. `base` is the entry at first - 1,
+ * or NULL if the log begins at index 1.
+ */
 struct factlog {
 	const struct fact **facts;
 	const struct fact *base;
@@ -79,8 +92,10 @@ void factlog_copy(struct factlog *to, const struct factlog *from);
 void factlog_truncate(struct factlog *log, uint64_t from);
 void factlog_compact(struct factlog *log, uint64_t to);
 uint64_t factlog_last(const struct factlog *log);
-/* Returns the fact at this index, which may be log->base; NULL outside the
- * log. */
+/*
+ * Returns the entry at this index, which may be log->base; NULL outside the
+ * log.
+ */
 const struct fact *factlog_at(const struct factlog *log, uint64_t index);
 
 #endif

@@ -25,21 +25,30 @@ struct history;
 /* One operation under way; the caller keeps it. */
 struct history_op {
 	uint32_t key;
-	/* The greatest position of an operation that had ended when this one
-	 * began; 0 if none had. */
+	/*
+	 * The greatest log position that any finished operation on this key had
+	 * written or read when this operation began; 0 if there was none.
+	 */
 	uint64_t floor;
 };
 
-/* Keys are 0 .. key_count - 1. Never NULL. */
+/*
+ * Makes an empty history for the keys 0 .. key_count - 1. Never returns NULL.
+ */
 struct history *history_new(uint32_t key_count);
 void history_free(struct history *history);
 
-/* A write took effect: it left the key in state `state` (unique, not 0).
- * Positions rise within a key. */
+/*
+ * Records that a write took effect at this log position, and left the key in
+ * `state`, which is unique and not 0. The positions of one key must rise.
+ */
 void history_committed(struct history *history, uint32_t key, uint64_t position,
 		       uint64_t state);
 
-/* An operation begins; call in order of time. */
+/*
+ * Records that an operation on this key begins. Calls must come in the order of
+ * time.
+ */
 struct history_op history_op_begin(const struct history *history, uint32_t key);
 
 /* Call these when an operation has ended: a write that left the key in `state`,

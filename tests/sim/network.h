@@ -16,23 +16,29 @@
 
 #define NETWORK_PARTITIONS 8
 
-/* One Raft message under way. Its entries are given as facts (facts.h). */
+/*
+ * One Raft message under way. facts[] points to the shared records of its log
+ * entries (facts.h).
+ */
 struct flight {
 	struct raft_message message;
 	uint32_t from, to; /* node indexes */
 	uint32_t generation;
-	/* The receiving raftd's incarnation when the message was sent. */
+	/*
+	 * Which run of the receiving raftd was current when the message was
+	 * sent.
+	 */
 	uint32_t incarnation;
 	bool doubled;
 	const struct fact *facts[];
 };
 
-/* A snapshot body at the end of its stream. */
+/* The content of a snapshot that is under way to another node. */
 struct snapshot_body {
 	struct raft_snapshot_meta meta;
 	uint32_t from, to;
 	uint32_t generation;
-	uint32_t incarnation; /* of the sending raftd */
+	uint32_t incarnation; /* which run of the sending raftd has sent it */
 	size_t bytes;
 	uint8_t image[];
 };
@@ -43,7 +49,10 @@ struct packet {
 	uint64_t number;   /* the number of the request */
 	int64_t t1_ns, t2_ns, t3_ns;
 	struct timesync_clock server_clock;
-	/* set if there is an external reference */
+	/*
+	 * The server's UTC clock; set only if there is an external time
+	 * reference.
+	 */
 	struct timesync_clock server_utc;
 	uint64_t server_boot;
 };
@@ -60,7 +69,10 @@ struct network {
 	struct stream {
 		uint32_t generation;
 		int64_t last_delivery_ns;
-		/* Until then, a thin link is busy with entries. */
+		/*
+		 * The true time until which a link with a limited rate is busy
+		 * sending earlier entries.
+		 */
 		int64_t busy_until_ns;
 		int64_t broken_until_ns;
 		struct event *held; /* stalled messages, in order */
@@ -73,8 +85,13 @@ struct network {
 	/* True if a cut link stalls streams; false if it drops their
 	 * messages. */
 	bool stalling;
-	int64_t rough_until_ns; /* delays and losses are worse until then */
-	int64_t wild_until_ns;	/* streams behave like datagrams until then */
+	/* The true time until which delays and losses are worse than usual. */
+	int64_t rough_until_ns;
+	/*
+	 * The true time until which streams lose, double and reorder messages,
+	 * like datagrams.
+	 */
+	int64_t wild_until_ns;
 };
 
 void network_init(struct world *world);
@@ -82,7 +99,7 @@ void network_init(struct world *world);
 /* Draw the time that one message takes between two nodes. */
 int64_t network_delay(struct world *world, uint32_t from, uint32_t to);
 
-/* Send a message from a core's effects. The message is copied. */
+/* Sends a message that a Raft core has produced. The message is copied. */
 void network_send_raft(struct world *world, uint32_t from, uint32_t to,
 		       const struct raft_message *message,
 		       const struct fact *const *facts);
@@ -91,19 +108,22 @@ void network_send_raft(struct world *world, uint32_t from, uint32_t to,
  * held instead; the caller then no longer owns the payload. */
 bool network_arrives(struct world *world, struct event *event);
 
-/* Stream a snapshot; arrives as EVENT_STORAGE_SNAPSHOT. */
+/* Sends a snapshot. It arrives as EVENT_STORAGE_SNAPSHOT. */
 void network_send_snapshot(struct world *world, uint32_t from, uint32_t to,
 			   const struct raft_snapshot_meta *meta,
 			   struct bytes image);
 
-/* A datagram leaves; payload passes to the network. */
+/* Sends a datagram. The network takes ownership of `packet`. */
 void network_send_packet(struct world *world, enum event_kind kind,
 			 struct packet *packet);
 
 /* The stream from -> to breaks: what is in flight is lost, or arrives late. */
 void network_reset(struct world *world, uint32_t from, uint32_t to);
 
-/* Cut links for a while; false when too many partitions are active. */
+/*
+ * Cuts the links that are marked in cut[from][to], for duration_ns. Returns
+ * false if too many partitions are active.
+ */
 bool network_cut(struct world *world,
 		 const bool cut[SIM_NODES_MAX][SIM_NODES_MAX],
 		 int64_t duration_ns);

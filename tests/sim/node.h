@@ -1,10 +1,14 @@
-/* One node: three processes, two pages, a disk and a clock.
+/*
+ * One simulated node: three processes, two shared-memory pages, a disk and a
+ * clock.
  *
- * Wired as the daemons are: raftd and timesyncd each drive their core, write
- * their page and talk to peers; storaged holds the state machine, reads both
- * pages and talks to raftd. A process can crash, pause and restart by itself; a
- * machine can reboot. Events for a paused process wait, and are served when it
- * continues, however old they are. Events for a dead process are lost.
+ * The processes are connected as the real daemons are. raftd and timesyncd each
+ * drive their core, write their page and talk to peers. storaged holds the
+ * state machine, reads both pages and talks to raftd.
+ *
+ * A process can crash, pause and restart by itself; a machine can reboot.
+ * Events for a paused process wait, and are served when it continues, however
+ * old they are. Events for a dead process are lost.
  */
 #ifndef RAFTFS_TESTS_SIM_NODE_H
 #define RAFTFS_TESTS_SIM_NODE_H
@@ -22,7 +26,10 @@
 #define NODE_RECALLED_MAX  300
 #define NODE_PROPOSALS_MAX 64
 #define NODE_SNAPSHOTS	   2
-/* Client slots: six clients, and the probes of the last phase. */
+/*
+ * The number of client slots: six ordinary clients, and those that check the
+ * recovery at the end of a run.
+ */
 #define NODE_CLIENTS (7 + SIM_NODES_MAX)
 
 struct process {
@@ -54,18 +61,29 @@ struct raft_host {
 	struct raft *raft;
 	struct raft_view view;
 	struct raft_effects effects;
-	/* True while a step is decided, but its effects are not carried out
-	 * yet. */
+	/*
+	 * True while the core has computed a step, but its effects (such as
+	 * sends) are not carried out yet.
+	 */
 	bool carrying;
-	/* The last entry of the log before that step. */
+	/*
+	 * The last entry of the log before the step that is being carried out.
+	 */
 	const struct fact *decided_last;
-	/* All nodes' oscillators at the instant of the decision. They are saved
-	 * because rates may change before the effects are carried out. */
+	/*
+	 * All nodes' oscillators at the instant when the core computed that
+	 * step. They are saved because rates may change before the effects are
+	 * carried out.
+	 */
 	int64_t decided_oscillator_ns[SIM_NODES_MAX];
 	int64_t decided_at_ns, decided_raw_ns;
-	/* clock.raw_ahead_ns of this node at the decision. */
+	/* This node's clock.raw_ahead_ns when the core computed the step. */
 	int64_t decided_raw_ahead_ns;
-	bool stall; /* fault: pause between the next decision and sending */
+	/*
+	 * A pending fault: pause raftd between computing its next step and
+	 * sending the messages.
+	 */
+	bool stall;
 	bool hard_in_flight;
 	uint64_t hard_term_before;
 	uint32_t hard_vote_before;
@@ -74,11 +92,17 @@ struct raft_host {
 	struct raft_founding hard_founding_before;
 	struct factlog log; /* what the core holds in memory */
 	uint64_t commit_index;
-	/* The last view.early_index that storaged was told, and its term. */
+	/*
+	 * The log index up to which storaged was last sent entries, even
+	 * uncommitted ones (view.early_index), and the term at that time.
+	 */
 	uint64_t early_told, early_term;
 	int64_t deadline_raw_ns;
-	uint64_t tick_number; /* only the newest posted tick counts */
-	/* The true time of that tick; INT64_MAX if none is posted. */
+	/*
+	 * The number of the newest timer event. Older timer events are ignored.
+	 */
+	uint64_t tick_number;
+	/* The true time of that timer event; INT64_MAX if none is posted. */
 	int64_t tick_at_ns;
 	uint32_t idle_ticks;  /* ticks in a row without time passing */
 	int64_t idle_at_ns;
@@ -90,17 +114,23 @@ struct raft_host {
 	uint32_t gathered_count;
 	struct {
 		uint64_t token;
-		/* The last committed command when the read was asked for. */
+		/*
+		 * The log index of the last committed command when the read was
+		 * asked for.
+		 */
 		uint64_t committed;
 	} reads[64];
 	uint32_t read_next;
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
 	uint64_t won_term; /* the last term in which it led */
-	/* The view's values before this step. */
+	/*
+	 * The end of the lease that this leader had asked for, and the end that
+	 * a quorum had confirmed, before the current step.
+	 */
 	int64_t renewal_asked_raw_ns, renewal_until_raw_ns;
 	/* The first term in which the node knew a leader; 0 before that. */
 	uint64_t met_term;
-	/* The first entry that the node's disk still has. */
+	/* The index of the first entry that the node's disk still has. */
 	uint64_t backlog_first;
 	struct raft_entry recalled[NODE_RECALLED_MAX];
 	/* True while a snapshot is being sent to that node. */
@@ -109,13 +139,19 @@ struct raft_host {
 
 struct clock_host {
 	struct layers layers;
-	/* The core for the timeline; NULL while timesyncd is down. */
+	/*
+	 * The clock core that keeps the cluster's internal time; NULL while
+	 * timesyncd is down.
+	 */
 	struct timesync *timesync;
 	uint64_t boot; /* changes when the raw clock may have restarted */
-	/* Added to the core's count of disruptions, because the page's counter
-	 * outlives the process. */
+	/*
+	 * Added to the core's count of clock jumps (disruptions), because the
+	 * counter in shared memory outlives the process.
+	 */
 	uint32_t disruptions_base;
-	int64_t slept_ns;	   /* time in suspend that it has noticed */
+	/* The time in suspend that timesyncd has noticed so far. */
+	int64_t slept_ns;
 	int64_t deadline_raw_ns;
 	uint64_t tick_number;
 	int64_t tick_at_ns;
@@ -124,22 +160,33 @@ struct clock_host {
 		int64_t t1_ns;
 	} asked[SIM_NODES_MAX];
 	uint64_t asked_count;
-	uint64_t epoch_seen; /* digest of what timesync was last told */
+	/* A hash of the leader and epoch that the clock core was last told. */
+	uint64_t epoch_seen;
 	uint64_t told_epoch;
 };
 
-/* The file in which raftd keeps its reckoning, and what timeline.c notes. */
+/*
+ * `memo` stands for the file in which raftd saves its own interval for the
+ * cluster's time. The other fields are what timeline.c records for its checks.
+ */
 struct time_host {
 	struct raft_memo memo;
 	uint64_t memo_boot;
 	int64_t memo_at_ns;
-	/* The newest epoch that the node could ever bound. */
+	/*
+	 * The newest epoch (one leader's time scale) whose time the node has
+	 * ever known within an error bound.
+	 */
 	uint64_t newest_epoch;
-	/* An epoch that the node could bound before a restart, and cannot bound
-	 * now; or 0. */
+	/*
+	 * An epoch whose time the node knew before a restart, and does not know
+	 * now; or 0.
+	 */
 	uint64_t lost_epoch;
-	/* The node's question for the leader's time that has no answer yet, or
-	 * 0. */
+	/*
+	 * The identifier of the node's unanswered request for the leader's
+	 * time, or 0.
+	 */
 	uint64_t question;
 	/* When the node asked `question`, and when it asked the last question
 	 * that a leader answered. */
@@ -150,12 +197,18 @@ struct time_host {
 	} asked, timed;
 	uint64_t timed_epoch;
 	int64_t timed_ns; /* how long the answer to `timed` took */
-	/* These cover the votes for this node since that answer: the most that
-	 * a voter's bound was above all timelines, and the longest time that a
-	 * voter's answer took. */
+	/*
+	 * These cover the votes for this node since that answer. The first is
+	 * the most that a voter's upper limit for the time was above every
+	 * leader's true time. The second is the longest time that a voter's
+	 * answer took.
+	 */
 	int64_t voter_lead_ns;
 	int64_t vote_ns;
-	/* True if even a voter's lower bound was above all timelines. */
+	/*
+	 * True if even a voter's lower limit for the time was above every
+	 * leader's true time.
+	 */
 	bool has_fast_voter;
 };
 
@@ -175,11 +228,15 @@ struct host_request {
 	uint64_t index, term;
 };
 
-/* Entries that came before they were committed: those in (after, last]. */
+/*
+ * Log entries that storaged has received before they were committed: those with
+ * an index above `after`, up to the entry `last`.
+ */
 struct early_set {
 	uint64_t term;
 	uint64_t after;
-	const struct fact *last; /* NULL if none came since the start */
+	/* NULL if no such entry has come since storaged started. */
+	const struct fact *last;
 };
 
 struct storage_host {
@@ -194,7 +251,10 @@ struct storage_host {
 };
 
 struct node {
-	/* This and shared_clock are the pages of pages.h. */
+	/*
+	 * This and shared_clock are the node's shared-memory pages, in the
+	 * product's layout (pages.h).
+	 */
 	struct conspage shared_cons;
 	struct clockpage shared_clock;
 	struct world *world;
@@ -207,22 +267,41 @@ struct node {
 	int64_t suspended_until_ns;
 	/* The value of raft.lease in the node's configuration file. */
 	int64_t lease_file_ns;
-	bool is_earlier;	    /* its raftd acts as in earlier.h */
-	/* The true time until which the promise of its previous raftd lasts. */
+	/*
+	 * True if its raftd acts like a release without lease renewals
+	 * (earlier.h).
+	 */
+	bool is_earlier;
+	/*
+	 * The true time until which the leader's lease lasts that this node's
+	 * previous raftd has helped to renew.
+	 */
 	int64_t promised_until_ns;
 	bool clockless;		    /* its timesyncd never starts */
 	struct disk disk;
-	struct raft_founding founding; /* stored on `disk` */
-	/* True if the node has lost its disk, and has not been founded again
-	 * (founders.h). */
+	/*
+	 * What raftd knows about the cluster's first start. It counts as stored
+	 * on `disk`.
+	 */
+	struct raft_founding founding;
+	/*
+	 * True if the node has lost its disk, and has not been allowed to vote
+	 * again (founders.h).
+	 */
 	bool disk_lost;
-	/* True if its log was put back to an image (daemon/images.h). */
+	/*
+	 * True if its log was replaced with an earlier copy (daemon/images.h).
+	 */
 	bool was_put_back;
-	bool told_out;	   /* view.shut_out after its last step */
+	/*
+	 * True if the last Raft step said that the node may not vote, because
+	 * it has lost its disk (view.shut_out).
+	 */
+	bool told_out;
 	struct disk gone;  /* what the lost disk held */
 	struct consensus_page page;
 	struct timesync_clock clock_page;
-	/* The time in suspend that the clock page accounts for. */
+	/* The time in suspend that `clock_page` already accounts for. */
 	int64_t clock_page_slept_ns;
 	struct raft_host host;
 	struct clock_host timing;
@@ -239,17 +318,26 @@ struct node *node_add(struct world *world);
 
 int64_t node_raw(const struct world *world, const struct node *node);
 
-/* Start processes that are down (mask of 1 << proc). */
+/*
+ * Starts those of the processes in `procs` that are down. `procs` has the bits
+ * 1 << proc.
+ */
 void node_start(struct world *world, struct node *node, uint32_t procs);
 
 /* Kill processes; they restart by EVENT_PROC_RESTART after after_ns. */
 void node_crash(struct world *world, struct node *node, uint32_t procs,
 		int64_t after_ns);
 
-/* Power lost: all processes die, pages vanish, the raw clock starts anew. */
+/*
+ * Simulates a power cut: all processes die, shared memory vanishes, and the raw
+ * clock starts anew. The node starts again after after_ns.
+ */
 void node_reboot(struct world *world, struct node *node, int64_t after_ns);
 
-/* Stop a process for a while; then it goes on with what waited. */
+/*
+ * Pauses a process for duration_ns. Afterwards it serves the events that came
+ * meanwhile.
+ */
 void node_pause(struct world *world, struct node *node, enum proc proc,
 		int64_t duration_ns);
 /* End a pause now, if there is one. */
@@ -268,10 +356,16 @@ void node_defer(struct process *process, const struct event *event);
 void node_post(struct world *world, uint32_t index, enum proc proc,
 	       int64_t after_ns, struct event event);
 
-/* Hint to `index` that the link to `peer_index` broke; may arrive late. */
+/*
+ * Tells the node `index` that its link to `peer_index` has broken. The notice
+ * may arrive late.
+ */
 void node_peer_lost(struct world *world, uint32_t index, uint32_t peer_index);
 
-/* The clock page as raftd and storaged read it, with void_after obeyed. */
+/*
+ * Returns true if raftd and storaged may use this published clock at raw_ns. An
+ * expired clock (void_after_ns) is not usable.
+ */
 bool node_clock_usable(const struct timesync_clock *page, int64_t raw_ns);
 
 /* IPC between processes of one node takes this long. */

@@ -1,8 +1,10 @@
-/* The shared pages of a node, in the product's layout and by its functions:
- * raftd and timesyncd write them, and storaged checks its lease on them.
+/*
+ * The two shared-memory pages of a simulated node, in the product's layout and
+ * written by its functions. raftd writes the consensus page, and timesyncd the
+ * clock page. storaged reads both to check the leader's lease.
  *
- * The invariants do not read them. They use node->page and node->clock_page,
- * the values that were to be published.
+ * The invariants do not read these pages. They use node->page and
+ * node->clock_page, the values that were to be published.
  */
 #ifndef RAFTFS_TESTS_SIM_PAGES_H
 #define RAFTFS_TESTS_SIM_PAGES_H
@@ -10,10 +12,13 @@
 #include "shm/lease.h"
 #include "tests/sim/node.h"
 
-/* After a boot: both pages are empty. */
+/* Empties both pages, as a boot does. */
 void pages_boot(struct node *node);
 
-/* raftd starts with a new page; the supervisor revokes it after its death. */
+/*
+ * The first gives a starting raftd a new page. The second invalidates that
+ * page, as the supervisor does after raftd has died.
+ */
 void pages_start_raftd(struct node *node);
 void pages_revoke(struct node *node);
 

@@ -1,18 +1,23 @@
-/* raftd around its core: what raftd/loop.c does, on simulated devices. */
+/*
+ * The simulated raftd around the real Raft core. It does what raftd/loop.c
+ * does, on a simulated disk and network.
+ */
 #ifndef RAFTFS_TESTS_SIM_RAFT_HOST_H
 #define RAFTFS_TESTS_SIM_RAFT_HOST_H
 
 #include "tests/sim/node.h"
 
-/* Read the disk, make a core. */
+/* Starts raftd: reads the node's disk, and makes a Raft core from it. */
 void raft_host_start(struct world *world, struct node *node);
 
 /* The process has died: free the core, and drop what the disk had not made
  * durable. */
 void raft_host_stop(struct world *world, struct node *node);
 
-/* Continue after a pause. First carry out a step that was decided before the
- * pause. */
+/*
+ * Continues raftd after a pause. If the core had computed a step before the
+ * pause, its effects are carried out first.
+ */
 void raft_host_resume(struct world *world, struct node *node);
 
 /* Event handlers, one for each kind of event. */
@@ -28,7 +33,10 @@ void raft_host_read(struct world *world, struct event *event);
 void raft_host_rtt(struct world *world, struct event *event);
 void raft_host_snapshot(struct world *world, struct event *event);
 
-/* storaged has taken this snapshot, or has installed it. */
+/*
+ * Tells the Raft core that storaged has made this snapshot, or with
+ * `installed`, has installed it.
+ */
 void raft_host_note_snapshot(struct world *world, struct node *node,
 			     const struct raft_snapshot_meta *meta,
 			     bool installed);

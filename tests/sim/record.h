@@ -1,7 +1,9 @@
-/* The trace: what can be observed, for the model in tests/sim/replay to judge.
+/*
+ * Writes the trace: all observable events of a run, which the independent model
+ * in tests/sim/replay checks.
  *
- * Its lines are described in tests/sim/replay/trace.h; the model shares nothing
- * else with the simulator.
+ * tests/sim/replay/trace.h describes the lines. The model shares nothing else
+ * with the simulator.
  */
 #ifndef RAFTFS_TESTS_SIM_RECORD_H
 #define RAFTFS_TESTS_SIM_RECORD_H
@@ -13,8 +15,10 @@
 void record_open(struct world *world);
 void record_close(struct world *world);
 
-/* Write a line about the node with this id, or with 0 about the world. The line
- * begins with the time. */
+/*
+ * Writes a trace line about the node with this id, or with 0 about the whole
+ * simulation. The line begins with the time.
+ */
 void record_line(struct world *world, uint32_t node_id, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 #define record(world, node_id, ...)                                            \

@@ -20,15 +20,18 @@
 enum register_kind {
 	REGISTER_OPEN_SESSION = 0,
 	REGISTER_PUT,
-	REGISTER_APPEND, /* needs ino */
+	REGISTER_APPEND, /* needs register_op.ino */
 	REGISTER_LOOKUP,
-	REGISTER_READ, /* needs ino */
+	REGISTER_READ, /* needs register_op.ino */
 };
 
 /* The data of a write. */
 struct register_write {
 	uint32_t identity; /* a small number for the client's session */
-	/* Counts from 1. Each identity has one write under way at a time. */
+	/*
+	 * The number of the write, from 1 for each identity. Each identity has
+	 * one write under way at a time.
+	 */
 	uint32_t sequence;
 	uint32_t key;
 	uint32_t appends;
@@ -43,8 +46,10 @@ struct register_op {
 };
 
 struct register_answer {
-	/* The file's state, or 0 if it was never written. For OPEN_SESSION, the
-	 * session. */
+	/*
+	 * A number that identifies the last write to the file, or 0 if it was
+	 * never written. For OPEN_SESSION, the session's id.
+	 */
 	uint64_t state;
 	uint64_t ino; /* 0 if the answer names no inode */
 };
@@ -63,15 +68,19 @@ uint32_t registers_encode(const struct register_op *op,
 /* Returns false if the command writes no file. */
 bool registers_decode(struct bytes image, struct register_write *write);
 
-/* Returns the state of a file that the entry at this index has left with this
- * size. */
+/*
+ * Returns the number that identifies a file's state, if the entry at this index
+ * has left the file with this size.
+ */
 uint64_t registers_state(uint64_t index, uint64_t size_bytes);
 
 /* The answer to a command that succeeded. */
 struct register_answer registers_result(const struct machine_result *result);
 
-/* The first describes a read for the conflict set. The second answers the read
- * from kv. */
+/*
+ * The first describes what a read depends on, to check it against entries that
+ * are not applied yet. The second answers the read from kv.
+ */
 struct conflicts_query registers_query(const struct register_op *op);
 struct register_answer registers_read(struct kv *kv,
 				      const struct register_op *op);

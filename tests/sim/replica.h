@@ -15,24 +15,29 @@ struct replica {
 	uint64_t digest; /* a hash of all entries' results, in order */
 };
 
-/* Apply the entry at replica->applied + 1. After an error the state is void.
- * Returns what machine_apply() does. */
+/*
+ * Applies the entry at replica->applied + 1. Returns the result of
+ * machine_apply(). After an error the state must not be used.
+ */
 RFS_MUST_USE enum rfs_err replica_apply(struct replica *replica,
 					const struct fact *fact,
 					struct machine_result *result,
 					struct machine_effects *effects);
 
-/* A transaction that only reads. */
+/* Begin and end a transaction that only reads. */
 void replica_begin_read(struct replica *replica, struct kv *kv);
 void replica_end_read(struct replica *replica);
 
-/* A hash of every record. */
+/* Returns a hash over all records of the state. */
 uint64_t replica_hash(struct replica *replica);
 
 /* A checkpoint of the state; the caller frees its data. */
 struct bytes replica_save(struct replica *replica);
 
-/* Replace the state by a checkpoint, or by nothing if that has no bytes. */
+/*
+ * Replaces the state with a checkpoint. An empty checkpoint gives an empty
+ * state.
+ */
 void replica_load(struct replica *replica, struct bytes checkpoint);
 
 #endif

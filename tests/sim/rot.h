@@ -1,11 +1,14 @@
-/* What disks do to entries that were durable: rot, and writes that land in the
- * wrong place.
+/*
+ * Damages log entries that were durable: by bit rot, and by writes that land in
+ * the wrong place.
  *
- * Nothing notices before raftd reads its log again. Then the log ends before
- * the first bad record, and the last entry that the node had made durable
- * becomes its floor (raftd/core/repair.h); disk.acked remembers it for the
- * checks. At most a minority of nodes is damaged at a time: with more, what was
- * committed may be nowhere, and the cluster rightly waits for ever.
+ * Nothing notices before raftd reads its log again. The log then ends before
+ * the first bad record. The last entry that the node had made durable becomes
+ * its "floor": it votes as if its log still ended there (raftd/core/repair.h).
+ * disk.acked keeps the old log for the checks.
+ *
+ * At most a minority of nodes is damaged at a time. With more, committed
+ * entries may be nowhere, and the cluster rightly waits for ever.
  *
  * One fault is not simulated, because raftfs assumes that it does not happen
  * (ARCHITECTURE.md): a synced write that vanishes without a trace.
@@ -28,12 +31,16 @@ void rot_strike(struct world *world, struct node *node);
 void rot_misdirect(struct world *world, struct node *node);
 void rot_flushed(struct world *world, struct node *node);
 
-/* Call it when raftd opens its log. It cuts the log before the bad entry, and
- * notes the floor. */
+/*
+ * Call it when raftd opens its log. It cuts the log before the bad entry, and
+ * records where the log had ended (the floor).
+ */
 void rot_open(struct world *world, struct node *node);
 
-/* Call it when the hard state is durable. If that has no floor any more, the
- * log counts as repaired. */
+/*
+ * Call it when raftd's hard state has become durable. If that state no longer
+ * records lost entries (a floor), the log counts as repaired.
+ */
 void rot_mended(struct world *world, struct node *node);
 
 #endif

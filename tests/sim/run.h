@@ -1,4 +1,4 @@
-/* One seed from beginning to end. */
+/* Runs the simulation of one seed from beginning to end. */
 #ifndef RAFTFS_TESTS_SIM_RUN_H
 #define RAFTFS_TESTS_SIM_RUN_H
 

@@ -25,8 +25,10 @@
 
 bool schedules_apply(const struct world *world);
 
-/* The first changes the profile so that the schedule can have its effect. The
- * second starts the schedule. */
+/*
+ * The first adjusts world->profile, the cluster's parameters, so that the
+ * scripted faults can have their effect. The second starts the script.
+ */
 void schedules_profile(struct world *world);
 void schedules_init(struct world *world);
 

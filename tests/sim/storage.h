@@ -1,6 +1,8 @@
-/* storaged in the Raft scenarios: a thin host around the real file core and the
- * real lease check. It proposes, reads by lease or by read index, and keeps
- * checkpoints. */
+/*
+ * A simplified storaged for the Raft scenarios, around the real file state
+ * machine and the real lease check. It proposes commands, reads by lease or by
+ * read index, and keeps checkpoints.
+ */
 #ifndef RAFTFS_TESTS_SIM_STORAGE_H
 #define RAFTFS_TESTS_SIM_STORAGE_H
 
@@ -14,7 +16,7 @@ struct storage_reply {
 
 void storage_start(struct world *world, struct node *node);
 
-/* The node's disk is lost. */
+/* Drops storaged's durable state, because the node's disk is lost. */
 void storage_wipe(struct node *node);
 
 /* The durable snapshot at that index, or NULL. */

@@ -1,4 +1,7 @@
-/* Cluster time across leaders: what must hold of it (I4, I13, I14).
+/*
+ * Checks that cluster time continues across changes of leader (I4, I13, I14).
+ * Each leader begins its own time scale, a "timeline", with a new epoch number.
+ * The invariants:
  *
  *  time-goes-on   no reading of a clock page is before an earlier reading, on
  *		   any node, of the same epoch or an earlier one
@@ -23,25 +26,36 @@
 
 void timeline_init(struct world *world);
 
-/* Call the first when raftd starts; it gives raftd the reckoning from its file.
- * Call the second after each step; it updates that file. */
+/*
+ * raftd saves its own interval for the cluster's time in a file. Call the first
+ * when raftd starts; it gives raftd that interval. Call the second after each
+ * Raft step; it updates the file.
+ */
 void timeline_start(struct node *node, struct raft_restart *restart);
 void timeline_step(struct world *world, struct node *node);
 
 void timeline_send(struct world *world, struct node *node,
 		   const struct raft_message *message);
-/* Call it before the step that this message causes, because a vote may open a
- * timeline. */
+/*
+ * Call it before the Raft step that this message causes. A vote may make the
+ * node leader, and so begin a new time scale.
+ */
 void timeline_receive(const struct world *world, struct node *node,
 		      const struct raft_message *message);
 
-/* The node's view shows a new timeline. `cold` is true if this may be a cold
- * start, where no voter can bound the old timeline. */
+/*
+ * Call it when the node, as a new leader, has begun its own time scale
+ * (timeline). `cold` is true if this may be a cold start, where no voter knows
+ * the previous time.
+ */
 void timeline_open(struct world *world, struct node *node, bool cold);
-/* Check a reading of the node's clock page. The page must be usable. */
+/*
+ * Checks that `told`, a reading of the node's published clock, does not go
+ * back. That clock must be usable.
+ */
 void timeline_read(struct world *world, struct node *node,
 		   struct interval told);
-/* A raw clock leaps ahead. */
+/* Tells the checks that a raw clock has jumped ahead by leap_ns. */
 void timeline_leap(struct world *world, int64_t leap_ns);
 
 #endif

@@ -48,16 +48,27 @@ enum sim_scenario {
 	/* Rot, misdirected writes, full and failing disks, and crashes. */
 	SCENARIO_DISKS,
 	SCENARIO_CHANGES,    /* nodes come and go, amid crashes and cuts */
-	SCENARIO_HOSTILE,    /* streams that lose, double and reorder */
-	/* One clock's rate is off by more than rho; the log must stay
-	 * correct. */
+	/* connections that lose, double and reorder messages */
+	SCENARIO_HOSTILE,
+	/*
+	 * One clock's rate error exceeds the assumed limit (rho). The log must
+	 * stay correct.
+	 */
 	SCENARIO_BEYOND_RHO,
-	SCENARIO_FIGURE_8,   /* scripted: see schedules.h */
-	SCENARIO_FORGET,     /* scripted: see schedules.h */
-	/* Founders start late, lose their disks, and crash. */
+	/* Scripted faults: figure 8 of the Raft paper (schedules.h). */
+	SCENARIO_FIGURE_8,
+	/* Scripted faults: a voter dies right after its vote (schedules.h). */
+	SCENARIO_FORGET,
+	/* The cluster's first nodes start late, lose their disks, and crash. */
 	SCENARIO_FOUNDERS,
-	SCENARIO_TIMELINE,   /* a quiet log; clock daemons and nodes restart */
-	SCENARIO_LINKS,	     /* see bad_links.h */
+	/*
+	 * Few log entries are written, while clock daemons and nodes restart.
+	 */
+	SCENARIO_TIMELINE,
+	/*
+	 * Slow or lossy links, on which a leader must step down (bad_links.h).
+	 */
+	SCENARIO_LINKS,
 	/* Clocks that are up to 10 % off, amid cuts, pauses and crashes. */
 	SCENARIO_RATES,
 	/* This and all later scenarios run the real storaged
@@ -79,7 +90,10 @@ enum sim_scenario {
 	SCENARIO_COUNT
 };
 
-/* What a seed's process leaves behind for main, in shared memory. */
+/*
+ * The result of one seed. Each seed runs in a process of its own, and passes
+ * this to the main process in shared memory.
+ */
 struct sim_result {
 	bool finished;
 	bool violated;
@@ -95,15 +109,24 @@ struct sim_options {
 	enum sim_scenario scenario;
 	const char *skip;    /* names of checks left out, or NULL */
 	const char *record;  /* file for the trace (record.h), or NULL */
-	bool decays_objects; /* see daemon/objectstore.h */
-	bool has_roles;	     /* see daemon/node_roles.h */
-	/* Print the story, the log of the run, as it happens. */
+	/*
+	 * True if some objects in the object store get damaged
+	 * (daemon/objectstore.h).
+	 */
+	bool decays_objects;
+	/*
+	 * True if nodes get different roles, such as witness
+	 * (daemon/node_roles.h).
+	 */
+	bool has_roles;
+	/* True to print the log of the run as it happens. */
 	bool live;
-	bool tracing;	     /* keep the story for the report */
-	uint32_t tail;	     /* story lines a report shows */
+	/* True to keep the log of the run for the report of a violation. */
+	bool tracing;
+	uint32_t tail;	     /* how many lines of that log a report shows */
 };
 
-/* Processes of a node; pausing and crashing works on each. */
+/* The processes of a node. Each can be paused and crashed separately. */
 enum proc {
 	PROC_RAFTD = 0,
 	PROC_STORAGED,
@@ -114,51 +137,68 @@ enum proc {
 
 enum event_kind {
 	EVENT_RAFT_TICK = 0,
-	EVENT_RAFT_MESSAGE,   /* payload: flight */
+	EVENT_RAFT_MESSAGE,   /* a message arrives; payload: struct flight */
 	EVENT_RAFT_DISK,      /* a flush of the log finished */
-	EVENT_RAFT_PEER_LOST, /* a: peer id */
-	EVENT_RAFT_DEATH,     /* a: peer id, b: term it led */
+	EVENT_RAFT_PEER_LOST, /* a link has broken; a: peer id */
+	/* a peer has died; a: peer id, b: the term that it led */
+	EVENT_RAFT_DEATH,
 	EVENT_RAFT_PROPOSE,   /* payload: proposal from storaged */
 	EVENT_RAFT_FLUSH,     /* hand the gathered proposals to the core */
-	EVENT_RAFT_READ,      /* a: token, b: is patient */
-	EVENT_RAFT_TRANSFER,  /* a: peer id */
+	/* storaged asks for a read index; a: token, b: true if it may wait */
+	EVENT_RAFT_READ,
+	EVENT_RAFT_TRANSFER,  /* hand over the leadership; a: peer id */
 	EVENT_RAFT_CONFIGURE, /* a: change, b: node id, c: replaced id */
 	EVENT_RAFT_LEASE,     /* raftd has read its configuration again */
-	/* a: peer id, b: round trip in ns, c: enum raft_rtt_from */
+	/*
+	 * a round trip was measured; a: peer id, b: round trip in ns, c: enum
+	 * raft_rtt_from
+	 */
 	EVENT_RAFT_RTT,
 	EVENT_RAFT_SNAPSHOT_TAKEN,     /* a: index */
 	EVENT_RAFT_SNAPSHOT_INSTALLED, /* a: index */
-	EVENT_RAFT_RECALLED,	       /* payload: struct raft_recall */
+	/* old entries were read from the disk; payload: struct raft_recall */
+	EVENT_RAFT_RECALLED,
 	EVENT_RAFT_SNAPSHOT_FAILED,    /* a: peer id */
 	EVENT_STORAGE_COMMITTED,       /* a: index */
-	/* a: token, b: index, c: term; b and c are 0 if the proposal is
-	 * refused */
+	/*
+	 * raftd answers a proposal; a: token, b: index, c: term; b and c are 0
+	 * if the proposal is refused
+	 */
 	EVENT_STORAGE_PROPOSED,
-	EVENT_STORAGE_EARLY,	/* payload: early_set */
-	EVENT_STORAGE_READ,	/* a: token, b: index or 0, c: limbo_term */
+	/* uncommitted entries arrive; payload: struct early_set */
+	EVENT_STORAGE_EARLY,
+	/*
+	 * raftd answers a read; a: token, b: read index or 0, c: the answer's
+	 * limbo_term
+	 */
+	EVENT_STORAGE_READ,
 	EVENT_STORAGE_REQUEST,	/* payload: request of a client */
 	EVENT_STORAGE_SNAPSHOT, /* payload: streamed snapshot body */
 	EVENT_CLOCK_TICK,
-	EVENT_CLOCK_EPOCH,   /* look at the consensus page */
+	EVENT_CLOCK_EPOCH,   /* timesyncd checks who leads */
 	EVENT_CLOCK_REQUEST, /* payload: packet */
 	EVENT_CLOCK_REPLY,   /* payload: packet */
 	EVENT_CLOCK_TIMEOUT, /* a: peer id, b: request number */
-	/* the external reference answers; a: T1, b: T2 and T3 */
+	/*
+	 * the external NTP server answers; a: the request's departure (T1), b:
+	 * the server's time (T2 and T3)
+	 */
 	EVENT_CLOCK_REFERENCE,
 	EVENT_CLOCK_WANDER,
 	EVENT_CLOCK_LOOK,     /* timesyncd looks for a suspend */
-	EVENT_CLIENT_NEXT,    /* node: client */
+	/* a client begins its next operation; node: the client's index */
+	EVENT_CLIENT_NEXT,
 	EVENT_CLIENT_REPLY,   /* node: client, a: token, payload: reply */
 	EVENT_CLIENT_TIMEOUT, /* node: client, a: token */
-	EVENT_PROC_RESUME,    /* a: proc */
-	EVENT_PROC_RESTART,   /* a: proc mask */
+	EVENT_PROC_RESUME,    /* a pause ends; a: the enum proc */
+	EVENT_PROC_RESTART,   /* processes restart; a: bits 1 << proc */
 	EVENT_FAULT,
 	EVENT_CHANGE,
 	EVENT_SETTING,
-	EVENT_HEAL,	   /* a: partition number */
+	EVENT_HEAL,	   /* a partition ends; a: its number */
 	EVENT_SUSPEND_END, /* a: raw time when the suspend began */
 	EVENT_SCHEDULE,
-	EVENT_TASK, /* daemon/task.h */
+	EVENT_TASK, /* work for a process of daemon/task.h */
 	EVENT_COUNT
 };
 
@@ -184,10 +224,11 @@ struct changes;
 struct timeline_checks;
 struct daemons;
 
-/* Drawn once per seed: what this cluster looks like. */
+/* The parameters of the simulated cluster, drawn once for each seed. */
 struct world_profile {
 	uint32_t rho_ppb;
-	bool odd_clocks; /* oscillators and slews of up to 10 % */
+	/* True if oscillators and slews may be up to 10 % off. */
+	bool odd_clocks;
 	/* True if all nodes' clocks are 10 % fast, and all clients' 10 %
 	 * slow. */
 	bool worst_clocks;
@@ -197,8 +238,8 @@ struct world_profile {
 	int64_t lease_longest_ns;
 	int64_t election_min_ns, election_max_ns, heartbeat_ns;
 	int64_t delay_ns;  /* typical one-way network delay */
-	int64_t jitter_ns; /* mean of the exponential part */
-	int64_t disk_ns;   /* typical flush */
+	int64_t jitter_ns; /* mean of the exponential extra delay */
+	int64_t disk_ns;   /* typical duration of a disk flush */
 	double packet_loss, packet_twice;
 	double stream_reset; /* chance of a reset per message */
 	double snipe;	     /* chance of a crash at a critical moment */
@@ -218,8 +259,10 @@ struct world {
 	struct prng prng;
 	uint64_t digest;
 	bool faults_on;
-	/* True if a clock is off by more than rho, so that stale reads are
-	 * expected. */
+	/*
+	 * True if a clock's rate error exceeds the assumed limit (rho), so that
+	 * stale reads are expected.
+	 */
 	bool clock_rule_broken;
 
 	struct event *heap;
@@ -237,11 +280,11 @@ struct world {
 	struct changes *changes;
 	struct timeline_checks *timeline;
 	struct daemons *daemons; /* NULL if storage.c replaces storaged */
-	/* The sum of the external reference's steps. */
+	/* The sum of all steps of the external NTP server's clock. */
 	int64_t reference_ahead_ns;
 
 	FILE *record; /* NULL if no trace is kept */
-	char (*lines)[256]; /* ring of story lines */
+	char (*lines)[256]; /* ring of the last lines of the run's log */
 	uint64_t line_count;
 };
 
@@ -255,7 +298,7 @@ void world_post(struct world *world, int64_t after_ns, struct event event);
 /* Serve events until true time until_ns. */
 void world_run_until(struct world *world, int64_t until_ns);
 
-/* Free what an event that will not be served carries. */
+/* Frees the payload of an event that will not be served. */
 void world_drop(struct event *event);
 
 /* Random draws, all from the seed. Make only one draw per statement. Compilers
@@ -270,10 +313,16 @@ static inline void world_cover(struct world *world, enum coverage what)
 	world->result->coverage[what]++;
 }
 
-/* Mix one more fact of this run into its digest. */
+/*
+ * Mixes a value into world->digest, the hash that proves that a seed replays
+ * exactly.
+ */
 void world_digest(struct world *world, uint64_t value);
 
-/* One line of the story; node is an id, 0 for the world itself. */
+/*
+ * Adds a line to the log of the run. `node` is a node id, or 0 for the
+ * simulator itself.
+ */
 void world_trace_line(struct world *world, uint32_t node, const char *format,
 		      ...) __attribute__((format(printf, 3, 4)));
 #define world_trace(world, node, ...)                                          \
@@ -288,7 +337,7 @@ void world_violate(struct world *world, uint32_t node, const char *invariant,
 		   const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
-/* The last lines of the story, to standard output. */
+/* Prints the last lines of the run's log to standard output. */
 void world_print_tail(const struct world *world);
 
 #define WORLD_EXIT_VIOLATED 3

@@ -1,4 +1,8 @@
-/* Votes on the rate among the sources, and chooses the range in force. */
+/*
+ * Computes t->rate, the range of rates that the cluster's time may have against
+ * our raw clock. The range comes from our own measurement, or from a majority
+ * of the time sources.
+ */
 #include "timesyncd/core/ageing.h"
 
 #include <sys/param.h>
@@ -9,9 +13,12 @@
 
 #define CONFIRMING_ANSWERS 3
 
-/* Returns how far the rate may differ from its measured mean. A timeline with
- * leases always gets rho (max_rate_ppm): raftd reads its bound, and must not
- * rest on a stricter assumption. */
+/*
+ * Returns how far a clock's rate may differ from its measured mean, in ppb. A
+ * clock on which Raft's leases rest always gets rho, the full limit of the
+ * option max_rate_ppm. raftd reads that clock's error bound, and must not
+ * depend on a stricter assumption.
+ */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->config.growth_ppb == 0 ||
@@ -64,7 +71,8 @@ void ageing_measure(struct timesync *t)
 /* -- the sources' rates ---------------------------------------------------- */
 
 struct ballot {
-	struct interval votes[TIMESYNC_PEERS_MAX]; /* in ppb */
+	/* one range of rates for each source, in ppb */
+	struct interval votes[TIMESYNC_PEERS_MAX];
 	uint32_t count;
 };
 
@@ -85,9 +93,13 @@ static bool count_ballot(const struct ballot *ballot, struct rate_range *range)
 	return !interval_is_empty(got);
 }
 
-/* Returns the epoch's rate against our raw clock, as derived through one node.
- * That node's growth_ppb already allows for a change of rate. So our own
- * allowance is not added to it; the larger of the two applies. */
+/*
+ * Returns the range for the rate of cluster time against our raw clock, as
+ * derived through one node. It joins our measured rate of that node's raw clock
+ * with the drift that the node publishes. The node's growth_ppb already allows
+ * for a change of rate. So our own allowance is not added to it; the larger of
+ * the two applies.
+ */
 static struct rate_range rate_by_node(const struct timesync *t,
 				      const struct peer *peer)
 {
@@ -100,9 +112,12 @@ static struct rate_range rate_by_node(const struct timesync *t,
 					  clock->drift_ppb + spare_ppb}));
 }
 
-/* Takes the references' vote on the rate; returns false without a majority. A
- * reference may slew its clock within its stated error. So the range covers two
- * cases: the reference's rate is right, or our oscillator's rate is. */
+/*
+ * Sets *range to the rates on which most external references (such as NTP
+ * servers) agree. Returns false if there is no majority. A reference may slew
+ * its clock within its stated error. So the range covers two cases: the
+ * reference's rate is right, or our oscillator's rate is.
+ */
 static bool ask_references(struct timesync *t, int64_t raw_ns,
 			   struct rate_range *range)
 {
@@ -132,9 +147,11 @@ static bool ask_references(struct timesync *t, int64_t raw_ns,
 	return true;
 }
 
-/* Takes the other nodes' vote on the rate; returns false if the result must not
- * be used. Nodes that only repeat each other may narrow our range, but not move
- * it. */
+/*
+ * Sets *range to the rates on which most other nodes agree. Returns false if
+ * the result must not be used. Nodes without a reference of their own only
+ * repeat each other, so they may narrow our range, but not move it.
+ */
 static bool ask_nodes(const struct timesync *t, int64_t raw_ns,
 		      struct rate_range *range)
 {
@@ -170,8 +187,10 @@ void ageing_derive(struct timesync *t, int64_t raw_ns, int leader)
 	t->ageing.derived = range;
 	if (t->utc.relay != 0)
 		t->ageing.stage = AGEING_CONFIRMED;
-	/* The gauge contradicts the sources, so it may have mistaken an early
-	 * step for a rate. */
+	/*
+	 * Drop our own measurement of the rate (the gauge) if it contradicts
+	 * the sources. It may have mistaken an early clock step for a rate.
+	 */
 	if (!rate_meets(range, rate_gauge_mean(&t->ageing.gauge)))
 		t->ageing.gauge = (struct rate_gauge){0};
 	choose_range(t);

@@ -1,5 +1,8 @@
-/* Chooses the line that the host's clock follows, and keeps the last line of
- * UTC. */
+/*
+ * Chooses the time to which the host's system clock is steered (the "aim"). A
+ * time is given as a "line": an offset from the raw clock, and a drift. The
+ * last line of UTC is kept, to continue it when the references are lost.
+ */
 #include "timesyncd/core/aim.h"
 
 #include <math.h>
@@ -10,25 +13,41 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* The likely error of a learnt rate; chrony's maxclockerror assumes as much. */
+/*
+ * The likely error of the rate that was learnt from UTC. chrony's maxclockerror
+ * assumes as much.
+ */
 #define RATE_SIGMA_PPB 1000
-/* If the fall-back's rate differs from the learnt rate by more than this, the
- * carrier has a bad oscillator. */
+/*
+ * Without UTC, a host can follow the cluster's own time. If that time's rate
+ * differs from the learnt rate of UTC by more than this, the node that defines
+ * that time has a bad oscillator.
+ */
 #define FALLBACK_WRONG_PPB 1000000
-/* A rate is learnt only from measurements that span at least this time. */
+/*
+ * The rate of UTC against the raw clock is learnt only from measurements that
+ * span at least this time.
+ */
 #define LEARN_NS (10 * NS_PER_SEC)
-/* The root distance stated for a substitute for UTC. NTP clients accept this
- * distance, but prefer any server that has UTC. */
+/*
+ * The root distance (the error) that NTP clients are told while this host has
+ * lost UTC and serves another time. Clients accept this distance, but prefer
+ * any server that has UTC.
+ */
 #define ORPHAN_DISTANCE_NS NS_PER_SEC
-/* A published bound to UTC expires after this time unless it is renewed,
- * because a leap second may follow. */
+/*
+ * A published error bound for UTC expires after this time unless it is renewed,
+ * because a leap second may follow.
+ */
 #define UTC_LIFE_NS (30 * NS_PER_SEC)
 
 static const struct timesync_clock unsynced = {.quality = TIMESYNC_UNSYNCED};
 
-/* Returns true if the core has a proven interval for UTC. After a large step of
- * the references, that is so only once the step is confirmed and the page shows
- * it. */
+/*
+ * Returns true if the core has an interval that certainly contains UTC. After a
+ * large step of the references, that is so only once the step is confirmed and
+ * the published clock shows it.
+ */
 static bool has_interval(const struct timesync *t)
 {
 	return t->epoch.number == REFERENCE_EPOCH && t->has_truth &&
@@ -43,8 +62,12 @@ static bool knows_time(const struct timesync *t, int64_t raw_ns)
 	       (t->utc.backed || timesync_has_bound(&t->clock, raw_ns));
 }
 
-/* The published line never goes back, so it may lag far behind a step of the
- * references. The host's clock goes straight to the proven interval. */
+/*
+ * Returns the estimate of UTC that the host's system clock should follow. The
+ * published clock never goes back, so it may lag far behind a step of the
+ * references. In that case the result is moved straight into the interval that
+ * certainly contains UTC.
+ */
 static struct timesync_clock line_of_utc(const struct timesync *t)
 {
 	const struct discipline *d = &t->discipline;
@@ -67,8 +90,11 @@ static struct timesync_clock line_of_utc(const struct timesync *t)
 	return line;
 }
 
-/* Updates aim->utc. A follower's core leaves the epoch of UTC when its sources
- * do. aim->utc then keeps the last interval, which widens with time. */
+/*
+ * Updates aim->utc, the clock whose interval contains UTC. On a host that only
+ * follows the nodes, the core stops measuring UTC when those nodes lose it.
+ * aim->utc then keeps the last interval, which widens with time.
+ */
 static void bound_utc(struct aim *aim, const struct timesync *t)
 {
 	if (has_interval(t)) {
@@ -92,7 +118,11 @@ static int64_t rate_sigma_ppb(const struct timesync *t)
 	return llround(least_ppb);
 }
 
-/* The first noisy answers after a start must not displace a good rate. */
+/*
+ * Saves aim->rate_ppb, whose likely error is sigma_ppb, as the learnt rate of
+ * UTC. A noisy rate that does not clearly differ is ignored, so that the first
+ * answers after a start do not displace a good rate.
+ */
 static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 {
 	if (!aim->holds)
@@ -108,10 +138,12 @@ static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 	aim->learnt_sigma_ppb = sigma_ppb;
 }
 
-/* Updates the interval from which NTP clients are told our error. No interval
- * is kept during a dispute, because an earlier one may be wrong. Nor is one
- * kept during the first few answers: they give a rate, but no reliable sigma
- * for it. */
+/*
+ * Updates the interval from which NTP clients are told our error. No interval
+ * is kept while a source contradicts our error bound (a dispute), because an
+ * earlier interval may be wrong. Nor is one kept during the first few answers:
+ * they give a rate, but no reliable error for it.
+ */
 static void age_for_ntp(struct aim *aim, const struct timesync *t)
 {
 	if (aim->utc.quality == TIMESYNC_UNSYNCED || t->dispute.open ||
@@ -138,8 +170,10 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 	learn_rate(aim, rate_sigma_ppb(t));
 	if (aim->has_learnt)
 		aim->rate_ppb = aim->learnt_ppb;
-	/* The line spreads a leap second over several seconds. Do not copy the
-	 * line meanwhile, or `held` would keep a part of that second. */
+	/*
+	 * aim->line spreads a leap second over several seconds. Do not copy it
+	 * to aim->held meanwhile, or the copy would keep a part of that second.
+	 */
 	if (aim->holds &&
 	    leap_phase_at(raw_ns + aim->line.offset_ns) != LEAP_FAR)
 		return;
@@ -148,8 +182,11 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 	aim->held.drift_ppb = (int32_t)aim->rate_ppb;
 }
 
-/* Continues the last line of UTC. Applies an announced leap second to that
- * line, as the kernel does to its clock. */
+/*
+ * Sets aim->line to the last estimate of UTC (aim->held), while the references
+ * are lost. Applies an announced leap second to that estimate, as the kernel
+ * does to its clock.
+ */
 static void hold_over(struct aim *aim, int64_t raw_ns)
 {
 	struct timesync_clock *held = &aim->held;
@@ -282,8 +319,12 @@ bool aim_shift(const struct aim *aim, const struct layers *layers,
 	return true;
 }
 
-/* Returns `time` as an unproven substitute for UTC. Returns UNSYNCED if `time`
- * is no plausible date, or if this host's clock may still overrule it. */
+/*
+ * Returns `time` in a form that NTP clients get in place of UTC, with a fixed
+ * and unproven error. Returns an UNSYNCED clock if `time` is no plausible date.
+ * It also does so if this host's wall clock is far from `time`, and may still
+ * prove to be the right one.
+ */
 static struct timesync_clock stand_in(const struct aim *aim,
 				      const struct timesync_clock *time,
 				      int64_t wall_offset_ns)

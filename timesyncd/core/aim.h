@@ -1,11 +1,13 @@
-/* The aim is the time that the host's clock follows: UTC, or else a cluster's
- * own time. The aim is an estimate, so it still exists when the clock page has
- * no bound.
+/*
+ * Chooses the "aim": the time to which the host's system clock is steered. That
+ * is UTC, or else a cluster's own time. The aim is an estimate, so it exists
+ * even when the published clock has no error bound.
  *
- * When the references are lost, the last line of UTC continues at the learnt
- * rate, until a disruption. Hosts that do this drift apart, so they change to
- * the cluster's time after AIM_HOLDOVER_NS. A host without peers never follows
- * its own timeline. Instead, aim_shift() makes that time follow the host.
+ * When the references are lost, the last estimate of UTC continues at the rate
+ * that was learnt from them, until the raw clock jumps. Hosts that do this
+ * drift apart, so they change to the cluster's time after AIM_HOLDOVER_NS. A
+ * host without peers never follows its own cluster time. Instead, aim_shift()
+ * makes that time follow the host.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_AIM_H
 #define RAFTFS_TIMESYNCD_CORE_AIM_H
@@ -15,53 +17,84 @@
 #include "timesyncd/core/fallback.h"
 #include "timesyncd/core/layers.h"
 
-/* How long the last line of UTC is preferred to the cluster's time. In this
- * time, an error of 1 ppm in the learnt rate adds up to 86 ms. */
+/*
+ * How long a host that has lost its references continues its last estimate of
+ * UTC, before it follows the cluster's time. In this time, an error of 1 ppm in
+ * the learnt rate adds up to 86 ms.
+ */
 #define AIM_HOLDOVER_NS (86400 * NS_PER_SEC)
 #define AIM_FOR_EVER	INT64_MAX
 
 enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC };
 
-/* How long the host's clock stays uncorrected if it is over a second from the
- * aim. The host's clock may be the one that is right. */
+/*
+ * How long the host's system clock stays uncorrected if it is over a second
+ * from the time that it should follow. The wait exists because the host's clock
+ * may be the one that is right.
+ */
 struct aim_wait {
 	int64_t ns;
-	const char *why; /* static text for the user */
+	const char *why; /* the reason to wait, as static text for the user */
 };
 
-/* All zero at first. */
+/*
+ * The time that the host's system clock should follow. `line` gives it as an
+ * offset and a drift against the raw clock. All zero at first.
+ */
 struct aim {
 	enum aim_kind kind;
 	struct timesync_clock line;
-	/* `line` has a proven bound, and is not a substitute for lost UTC. */
+	/*
+	 * True if `line` has a proven error bound, and does not merely stand in
+	 * for UTC after the references were lost.
+	 */
 	bool proven;
-	/* With AIM_CLUSTER: the time is that of another cluster (layers.h). */
+	/*
+	 * With AIM_CLUSTER: true if the time comes from another raftfs cluster,
+	 * which is our NTP server but has no UTC (layers.h).
+	 */
 	bool foreign;
-	/* The rate of `line` against the raw clock, without its slew. */
+	/*
+	 * The rate of `line` against the raw clock, without the slew that
+	 * currently corrects its offset.
+	 */
 	int64_t rate_ppb;
 	int64_t sigma_ns; /* The likely error of `line`. */
 	/* Raw time of the newest measurement behind `line`. */
 	int64_t measured_ns;
 
-	/* Set by standing_update(). */
+	/*
+	 * How long to wait before a large correction of the host's clock.
+	 * standing_update() sets it.
+	 */
 	struct aim_wait wait;
-	/* Counts the jumps of the line that every host must follow. */
+	/*
+	 * Counts the deliberate moves of the cluster's date, which the clock of
+	 * every host must follow.
+	 */
 	uint32_t orders;
 	uint32_t breaks; /* Counts the jumps of this host's raw clock. */
 
-	/* A clock whose interval contains UTC, however wide the interval has
-	 * become. UNSYNCED if there is no such clock. */
+	/*
+	 * A clock whose interval contains UTC, however wide the interval has
+	 * become. Its quality is UNSYNCED if no such interval is known.
+	 */
 	struct timesync_clock utc;
-	/* Raw time at which the option void_after ends `utc`. */
+	/* Raw time at which `utc` expires, by the option void_after. */
 	int64_t utc_void_ns;
 	struct dispersion dispersion;
 
-	/* `held` is the last line of UTC, and there was no disruption since. */
+	/*
+	 * True if `held` is the last estimate of UTC, and the raw clock has not
+	 * jumped since.
+	 */
 	bool holds;
 	struct timesync_clock held;
 
-	/* The learnt rate of UTC against the raw clock. The shell keeps this
-	 * rate across reboots. */
+	/*
+	 * True if learnt_ppb is valid: the measured rate of UTC against the raw
+	 * clock. The daemon saves this rate across reboots.
+	 */
 	bool has_learnt;
 	int64_t learnt_ppb;
 	int64_t learnt_sigma_ppb;
@@ -70,26 +103,39 @@ struct aim {
 	int64_t learning_since_ns;
 };
 
-/* Call after each fallback_show(). */
+/*
+ * Chooses the time that the host's clock follows from now on. Call it after
+ * each fallback_show().
+ */
 void aim_update(struct aim *aim, const struct layers *layers,
 		const struct fallback *fallback, int64_t raw_ns);
 
-/* Returns the clock with a bound to UTC that may be published at raw_ns. Its
- * quality is UNSYNCED if there is no such bound. */
+/*
+ * Returns UTC with its error bound, as it may be published at raw_ns. The
+ * result's quality is UNSYNCED if there is no such bound.
+ */
 struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns);
 
-/* Returns an interval whose middle is the aim at raw_ns. The interval is empty
- * if there is no aim. */
+/*
+ * Returns an interval whose middle is the time that the host's clock should
+ * show at raw_ns. The interval is empty if there is no time to follow.
+ */
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
 
-/* Computes the shift for the timeline of a single host. With that shift, the
- * host's fall-back continues the last line of UTC at the learnt rate. Returns
- * false, and leaves *line unchanged, if this does not apply. */
+/*
+ * For a host without peers: computes the shift, the offset that is added to the
+ * cluster's internal time to give the time that users see. With that shift,
+ * users who lose UTC see its last estimate continue at the learnt rate. Returns
+ * false, and leaves *line unchanged, if the host has peers, no reference or no
+ * learnt rate.
+ */
 bool aim_shift(const struct aim *aim, const struct layers *layers,
 	       int64_t raw_ns, struct shiftline *line);
 
-/* Returns true if the references are lost, so that NTP clients can get no
- * stratum from them. */
+/*
+ * Returns true if the external references are lost, so that this host cannot
+ * offer NTP clients a time that derives from them.
+ */
 static inline bool aim_is_orphan(const struct aim *aim,
 				 const struct fallback *fallback)
 {
@@ -98,13 +144,21 @@ static inline bool aim_is_orphan(const struct aim *aim,
 
 struct aim_server {
 	int64_t wall_offset_ns; /* the wall clock minus raw */
-	bool refuses;		/* the host's clock does not follow the aim */
-	bool local;		/* the option serve_local */
+	/*
+	 * True if the host's clock is not being corrected to the time in struct
+	 * aim.
+	 */
+	bool refuses;
+	/* The option serve_local: serve NTP even after UTC is lost. */
+	bool local;
 };
 
-/* Returns the clock to serve to NTP clients. Its bound is true for its epoch.
- * There is one exception: with server->local, a host that has lost its
- * references serves an unproven substitute for UTC, in epoch 0. */
+/*
+ * Returns the clock to serve to NTP clients. Its error bound holds for the time
+ * scale that its field `epoch` names. There is one exception: with
+ * server->local, a host that has lost its references serves an unproven
+ * substitute for UTC, with epoch 0.
+ */
 struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,
 				 const struct aim_server *server);

@@ -1,5 +1,7 @@
-/* Chooses the peers to ask: the nearest ones, and one from each range of
- * distances. */
+/*
+ * Chooses the peers to ask for the time: the nearest ones by round trip, and
+ * one from each range of longer round trips.
+ */
 #include "timesyncd/core/asking.h"
 
 #include <stdlib.h>
@@ -19,8 +21,10 @@ static int by_distance(const void *a, const void *b)
 	return (x->rtt_ns > y->rtt_ns) - (x->rtt_ns < y->rtt_ns);
 }
 
-/* Puts peers of equal distance in random order, so that not all nodes ask the
- * same peers. */
+/*
+ * Shuffles the candidates before they are sorted. Peers of equal distance then
+ * come in random order, so that not all nodes ask the same peers.
+ */
 static void shuffle(struct asking_candidate *candidates, uint32_t count,
 		    struct prng *prng)
 {
@@ -101,7 +105,9 @@ void asking_choose(const struct asking_rules *rules, struct peer *peers,
 				.rtt_ns = distance_ns(&peers[i]),
 			};
 	}
-	/* If all candidates have a place, no random draw is needed. */
+	/*
+	 * If the limit allows asking all candidates, no random draw is needed.
+	 */
 	if (others <= places)
 		for (uint32_t i = 0; i < count; i++)
 			peers[i].chosen = true;
@@ -120,8 +126,11 @@ static uint32_t silent_nodes(const struct timesync *t)
 	return silent;
 }
 
-/* Returns how many nodes may be asked. While a node is silent, the majority
- * that SYNCED needs can be larger than max_peers (state.c). */
+/*
+ * Returns how many nodes may be asked for the time. That is normally max_peers.
+ * But while a node does not answer, the majority that must agree for SYNCED can
+ * be larger than max_peers (state.c).
+ */
 static uint32_t places_now(const struct timesync *t)
 {
 	uint32_t others = state_majority(t) - 1;
@@ -131,9 +140,11 @@ static uint32_t places_now(const struct timesync *t)
 	return others > t->config.max_peers ? others : t->config.max_peers;
 }
 
-/* Chooses the peers to ask, if there are more than max_peers. The choice is
- * renewed each sync_interval, when the leader changes, and when a node falls
- * silent or answers again. */
+/*
+ * Chooses the peers to ask, if there are more than max_peers. The choice is
+ * renewed each sync_interval, when the leader changes, and when a node stops
+ * answering or answers again.
+ */
 static void choose_whom(struct timesync *t, int64_t raw_ns)
 {
 	struct asking_rules rules = {
@@ -152,9 +163,12 @@ static void choose_whom(struct timesync *t, int64_t raw_ns)
 	asking_choose(&rules, t->peers, t->peer_count, &t->prng);
 }
 
-/* A node always asks its relay, the node from which it gets UTC (utc.h),
- * whatever max_peers says. It asks all nodes, to find a relay, while it has no
- * reference or asks public servers itself. */
+/*
+ * Adds the peers that are needed for UTC, whatever max_peers says. A node
+ * always asks its relay, the node from which it gets UTC (utc.h). It asks all
+ * nodes, to find a relay, while no reference confirms its UTC or it asks public
+ * servers itself.
+ */
 static void choose_relays(struct timesync *t)
 {
 	bool seeks =
@@ -164,9 +178,11 @@ static void choose_relays(struct timesync *t)
 		t->peers[i].chosen |= seeks || t->peers[i].id == t->utc.relay;
 }
 
-/* In HOLDOVER, asks those nodes again soon that answered without a claim about
- * this epoch: they may have a claim by now. The wait doubles each time, as it
- * does for a silent node. */
+/*
+ * While too few sources agree (HOLDOVER), asks again soon those nodes whose
+ * answer had no time for the current epoch. They may have synchronised since.
+ * The wait doubles each time, as it does for a node that does not answer.
+ */
 static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 {
 	if (t->clock.quality != TIMESYNC_HOLDOVER) {
@@ -200,16 +216,22 @@ void timesync_asked_by(struct timesync *t, uint32_t id, bool unsynced)
 	if (peer == NULL)
 		return;
 	peer->asked_us_ns = t->clock.asof_ns;
-	/* The peer may be unsynchronised because our clock has jumped. Only its
-	 * answer can show that, so ask it now. */
+	/*
+	 * Our raw clock defines the peer's time, so the peer may be
+	 * unsynchronised because our clock has jumped. Only an answer of the
+	 * peer can show that, so ask it now.
+	 */
 	if (unsynced && t->epoch.meshed && t->epoch.carried)
 		peer->schedule.next_ns =
 			MIN(peer->schedule.next_ns, t->clock.asof_ns);
 }
 
-/* The leader seldom asks the other nodes, but they ask the leader as often as
- * target_bound needs. If a node stops asking, the leader asks that node at
- * once, because it may no longer count for min_peers. */
+/*
+ * The leader seldom asks the other nodes, but they ask the leader often enough
+ * to keep their error within target_bound. If a node stops asking, the leader
+ * asks that node at once. The node may be down, and must then stop counting as
+ * one of the min_peers nodes that agree.
+ */
 static void ask_who_stopped_asking(struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; t->epoch.leads && i < t->peer_count; i++) {
@@ -233,8 +255,12 @@ static bool is_server(const struct timesync *t, uint32_t index)
 	       !refclock_is_id(t->peers[index].id);
 }
 
-/* Each timeout in a row makes the pause before the next request to a server a
- * third longer (RFC 5905, section 13). A reference clock costs no packet. */
+/*
+ * Returns the shortest allowed time between two requests to the peer. For an
+ * NTP server that has stopped answering, each further timeout makes that time a
+ * third longer (RFC 5905, section 13). A local reference clock needs no such
+ * back-off, because reading it sends no packet.
+ */
 static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
 {
 	const struct peer *peer = &t->peers[index];
@@ -248,8 +274,10 @@ static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
 	return gap_ns;
 }
 
-/* Returns the raw time at which the peer is due. An external reference is not
- * asked more often than its least gap allows. */
+/*
+ * Returns the raw time at which the next request to the peer is due. For an
+ * external reference, that is at least least_gap_ns() after the last request.
+ */
 static int64_t due_ns(const struct timesync *t, uint32_t index)
 {
 	const struct schedule *schedule = &t->peers[index].schedule;

@@ -1,5 +1,8 @@
-/* Computes a clock's bound, the bound's parts and its expiry from a proven
- * interval and an estimate. */
+/*
+ * Computes a published clock's error bound, the parts of that bound, and its
+ * expiry. The inputs are the estimate of the time, and an interval that
+ * certainly contains the true time.
+ */
 #include "timesyncd/core/bound.h"
 
 #include <stdlib.h>
@@ -8,8 +11,11 @@
 #include "common/check.h"
 #include "common/units.h"
 
-/* The limit for drift plus growth. The clock page can hold only rates below 50
- * %, and the shift's rate needs the rest of that range. */
+/*
+ * The limit for a clock's |drift_ppb| + growth_ppb. The shared-memory clock
+ * page can hold only rates below 50 %. The rest of that range is left for the
+ * correction that turns internal time into the time that users see.
+ */
 #define PACE_MAX_PPB 480000000
 
 struct interval bound_truth_at(const struct bound_witness *witness,
@@ -24,9 +30,12 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	int64_t age_ns = MAX(clock->asof_ns - witness->measured_ns, 0);
 	int64_t left_ns = half_ns;
 
-	/* Older exchanges may have made the interval narrower than the sum of
-	 * its parts. So the part for drift is assigned first, and the round
-	 * trip gets at most what is left. */
+	/*
+	 * Split the error bound into its causes, for display. Older exchanges
+	 * may have made the interval narrower than the sum of these parts. So
+	 * the part for drift is assigned first, and the round trip gets at most
+	 * what is left.
+	 */
 	clock->part_unslewed_ns = clock->bound_ns - half_ns;
 	clock->part_drift_ns =
 		MIN(units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
@@ -35,8 +44,11 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	clock->part_dispersion_ns = left_ns - clock->part_delay_ns;
 }
 
-/* Limits an inset to 32 bits. That is safe, because a smaller inset only widens
- * the interval. */
+/*
+ * Limits an inset to 32 bits. An inset says by how much one end of the proven
+ * interval is nearer than the symmetric error bound. Cutting it is safe,
+ * because a smaller inset only widens the interval.
+ */
 static uint32_t inset(int64_t spare)
 {
 	return (uint32_t)MIN(spare, UINT32_MAX);
@@ -119,7 +131,11 @@ struct interval timesync_clock_ends_at(const struct timesync_clock *clock,
 
 	if (interval_is_empty(at))
 		return at;
-	/* Rounding towards zero leaves each end further out. */
+	/*
+	 * Move each end inwards by its inset: the amount by which the proven
+	 * interval is narrower than the symmetric bound on that side. Rounding
+	 * towards zero is safe, because it leaves each end further out.
+	 */
 	at.low_ns += clock->low_inset_ns +
 		     units_scale_ppb(age_ns, clock->low_inset_ppb);
 	at.high_ns -= clock->high_inset_ns +

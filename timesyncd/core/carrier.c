@@ -1,5 +1,8 @@
-/* Counts which nodes a majority hears, and chooses the mesh's carrier from
- * that. */
+/*
+ * Chooses the "carrier" among standalone nodes, which run without Raft. The
+ * carrier is the node whose raw clock defines the common time. The choice rests
+ * on a count of which nodes a majority hears.
+ */
 #include "timesyncd/core/carrier.h"
 
 #include <inttypes.h>
@@ -8,26 +11,43 @@
 #include "common/check.h"
 
 #define RANKS 16u
-/* No honest node reaches this round, because the wall clock's seconds need only
- * 31 bits. */
+/*
+ * An epoch number is round * RANKS + rank + 1, and a round is about the wall
+ * clock's time in quarters of a second. No honest node reaches this round,
+ * because the wall clock's seconds need only 31 bits.
+ */
 #define ROUND_MAX (UINT64_C(1) << 56)
-/* The least time between two rounds that a node begins. It keeps the round
- * numbers from running ahead of the node's wall clock. */
+/*
+ * The least time between two epochs that one node begins. Each new epoch takes
+ * the next round number, and the wall clock counts rounds in this unit. So
+ * round numbers do not run ahead of the node's wall clock.
+ */
 #define ROUND_NS (CARRIER_SETTLE_NS / 2)
-/* The time between requests to all nodes while the carrier is lost, and before
- * there is a first carrier. */
+/*
+ * While no node defines the time (is the carrier), all nodes are asked at these
+ * intervals: after the carrier was lost, and before there is a first one.
+ */
 #define HURRY_LOST_NS  (2 * NS_PER_SEC)
 #define HURRY_START_NS (300 * NS_PER_MS)
-/* At 200 ppm, a timeline needs this time to drift by CARRIER_ASTRAY_NS. */
+/*
+ * A clock that is 200 ppm off needs this time to drift from UTC by
+ * CARRIER_ASTRAY_NS.
+ */
 #define ASTRAY_LEAST_NS (500 * NS_PER_SEC)
 
 _Static_assert(CARRIER_NODES_MAX < RANKS, "a rank fits an epoch number");
 
-/* How good a carrier a node would make. */
+/*
+ * How suitable a node is as the carrier, whose raw clock defines the time; from
+ * worst to best.
+ */
 enum level {
-	/* The node's raw clock broke, and it has no new bound yet. */
+	/*
+	 * The node's raw clock has jumped, and the node has not synchronised
+	 * since.
+	 */
 	LEVEL_BROKEN,
-	LEVEL_LOST,	/* The node has no bound. */
+	LEVEL_LOST,	/* The node has no usable time. */
 	LEVEL_ON_TIMELINE,
 };
 
@@ -68,8 +88,11 @@ static uint32_t rank_of_id(const struct carrier *c, uint32_t id)
 	return rank;
 }
 
-/* Returns the rank of the epoch's carrier; c->count or more if the number is no
- * valid epoch. */
+/*
+ * Returns the index in c->ids of the node that began this epoch, which the
+ * epoch's number encodes. Returns c->count or more if the number is no valid
+ * epoch.
+ */
 static uint32_t rank_of_epoch(const struct carrier *c, uint64_t epoch)
 {
 	uint32_t low = (uint32_t)(epoch % RANKS);
@@ -77,8 +100,10 @@ static uint32_t rank_of_epoch(const struct carrier *c, uint64_t epoch)
 	return low == 0 || epoch / RANKS > ROUND_MAX ? c->count : low - 1;
 }
 
-/* Returns the id of the node that carries `epoch`; 0 if the number is no valid
- * epoch. */
+/*
+ * Returns the id of the node whose raw clock defines the time in `epoch`; 0 if
+ * the number is no valid epoch.
+ */
 static uint32_t carrier_of(const struct carrier *c, uint64_t epoch)
 {
 	uint32_t rank = rank_of_epoch(c, epoch);
@@ -155,8 +180,11 @@ static void look_who_answers(struct carrier *c,
 	}
 }
 
-/* Keeps our last clock that had a bound. Even after that clock has expired, it
- * tells where the timeline continues, unless our raw clock has broken since. */
+/*
+ * Saves our last usable clock in c->last. If this node must take over, that
+ * clock tells from which value the time continues, even after the clock has
+ * expired. It is dropped when our raw clock jumps.
+ */
 static void remember(struct carrier *c, int64_t raw_ns,
 		     const struct timesync_clock *clock)
 {
@@ -201,8 +229,11 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 					  is_usable(own->quality) ?
 				  TIMESYNC_UNSYNCED :
 				  own->quality;
-	/* Only others hear the node. If it is the carrier, do not displace
-	 * it. */
+	/*
+	 * We do not hear this node, so its state is unknown. If it defines the
+	 * current epoch's time, assume that it is well, so that it is not
+	 * displaced.
+	 */
 	else if (!report->heard)
 		return rank == rank_of_epoch(c, c->epoch) ? LEVEL_ON_TIMELINE :
 							    LEVEL_LOST;
@@ -211,8 +242,10 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 	return is_usable(quality) ? LEVEL_ON_TIMELINE : LEVEL_LOST;
 }
 
-/* Returns the rank of the node that should carry the timeline; c->count if a
- * majority hears no node. */
+/*
+ * Returns the index in c->ids of the node whose raw clock should define the
+ * time. Returns c->count if no node is heard by a majority.
+ */
 static uint32_t find_candidate(const struct carrier *c, int64_t raw_ns,
 			       const struct timesync_clock *own)
 {
@@ -248,8 +281,11 @@ bool carrier_has_majority(const struct carrier *c)
 	return c->leads || carrier_works(c);
 }
 
-/* Returns the highest epoch that the candidate carries or that a majority
- * follows; c->epoch if there is no higher one. */
+/*
+ * Returns the epoch (the numbered time scale) that this node should follow.
+ * That is the highest one that the node with rank `candidate` has begun, or
+ * that a majority follows. Returns c->epoch if there is no higher one.
+ */
 static uint64_t epoch_to_follow(const struct carrier *c, uint32_t candidate)
 {
 	uint64_t best = c->epoch;
@@ -271,7 +307,7 @@ static uint64_t epoch_to_follow(const struct carrier *c, uint32_t candidate)
 	return best;
 }
 
-/* -- what follows ---------------------------------------------------------- */
+/* -- decisions ------------------------------------------------------------- */
 
 static bool tell(const struct carrier *c, int64_t raw_ns,
 		 struct timesync_event *event)
@@ -294,14 +330,18 @@ static bool tell(const struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/* Returns the highest value that the old timeline can have at raw_ns: the upper
- * end of the clock's interval. */
+/*
+ * Returns the highest value that the true time can have at raw_ns, according to
+ * `clock`: its estimate plus its error bound.
+ */
 static int64_t upper_ns(const struct timesync_clock *clock, int64_t raw_ns)
 {
 	int64_t age_ns = raw_ns - clock->asof_ns;
 	int64_t pace_ppb = (int64_t)clock->drift_ppb + clock->growth_ppb;
-	/* A carrier's own clock is exact, so it needs no allowance for
-	 * rounding. */
+	/*
+	 * The clock of the node that defines the time is exact, so it needs no
+	 * allowance for rounding.
+	 */
 	int64_t rounding_ns = clock->bound_ns == 0 && pace_ppb == 0 ? 0 : 3;
 
 	return raw_ns + clock->offset_ns + clock->bound_ns +
@@ -346,7 +386,11 @@ static int64_t carried_ns(const struct carrier *c, int64_t raw_ns)
 	return c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns);
 }
 
-/* No bound covers a move of the date, so each one begins an epoch. */
+/*
+ * Makes the time jump if the hosts' wall clocks, or an administrator, give
+ * another date. No error bound covers such a jump, so it begins a new epoch.
+ * Returns true, with *event set, if the time has jumped.
+ */
 static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 		      struct timesync_event *event)
 {
@@ -368,9 +412,12 @@ static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	return tell(c, raw_ns, event);
 }
 
-/* Returns how far the timeline may be outside UTC's bound. A young epoch is
- * allowed its drift as well, so that an oscillator that is far off does not
- * begin an epoch every few seconds. */
+/*
+ * Returns how far the common time may be outside UTC's error bound before a new
+ * epoch resets it to UTC. age_ns is the age of the current epoch. A young epoch
+ * is allowed its drift as well, so that an oscillator that is far off does not
+ * cause a new epoch every few seconds.
+ */
 static int64_t astray_ns(const struct timesync_clock *utc, int64_t age_ns)
 {
 	int64_t drift_ppb = llabs(utc->drift_ppb);
@@ -419,8 +466,11 @@ static bool follow(struct carrier *c, int64_t raw_ns, uint64_t epoch,
 	return tell(c, raw_ns, event);
 }
 
-/* Returns how long the candidate waits before it takes over. At the first
- * start, it waits until every node could have been asked three times. */
+/*
+ * Returns how long this node waits before it begins to define the time. At the
+ * first start some nodes may be unheard; it then waits until every node could
+ * have been asked three times.
+ */
 static int64_t settle_ns(const struct carrier *c)
 {
 	for (uint32_t i = 0; c->epoch == 0 && i < c->rank; i++)
@@ -431,12 +481,19 @@ static int64_t settle_ns(const struct carrier *c)
 	return CARRIER_SETTLE_NS;
 }
 
-/* Called while this node is the candidate. Returns true once it has waited long
- * enough to take over. */
+/*
+ * Called while this node is the best choice to define the time. Returns true
+ * once that has been so for long enough to take over. `sound` is false if our
+ * raw clock has jumped.
+ */
 static bool is_settled(struct carrier *c, int64_t raw_ns, bool sound)
 {
-	/* A sound carrier that has heard of a stray higher epoch also takes the
-	 * long wait, because the node that made that epoch may do so again. */
+	/*
+	 * The long wait applies if this node would displace a working leader.
+	 * It also applies if this node leads with a sound clock, and must only
+	 * outbid a stray higher epoch. The node that made that epoch may do so
+	 * again.
+	 */
 	bool returning = c->leads ? sound : carrier_works(c);
 
 	if (!c->hopeful || c->returning != returning) {
@@ -457,8 +514,11 @@ static uint32_t heard_count(const struct carrier *c)
 	return count;
 }
 
-/* Makes the core ask all nodes again while the carrier is lost, because their
- * old answers still name that carrier. */
+/*
+ * Returns true, with an event that makes the core ask all nodes again, while
+ * the node that defined the time is lost. The nodes' old answers still show
+ * that node as working.
+ */
 static bool hurry(struct carrier *c, int64_t raw_ns,
 		  struct timesync_event *event)
 {
@@ -477,8 +537,10 @@ static bool hurry(struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/* Makes the core ask all nodes if our ballot has news, because ballots travel
- * in requests. */
+/*
+ * Returns true, with an event that makes the core ask all nodes, if our vote on
+ * the date has changed. Votes are sent only inside requests.
+ */
 static bool spread_news(struct carrier *c, int64_t raw_ns,
 			struct timesync_event *event)
 {
@@ -523,8 +585,10 @@ bool carrier_step(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	if (epoch != c->epoch)
 		return follow(c, raw_ns, epoch, event);
 
-	/* This node keeps its epoch while a majority hears it, its clock is not
-	 * disrupted, and no higher epoch is known. */
+	/*
+	 * This node continues to define the time in its epoch while a majority
+	 * hears it, its raw clock has not jumped, and no higher epoch is known.
+	 */
 	carries = c->epoch != 0 && rank_of_epoch(c, c->epoch) == c->rank;
 	heard = majority_hears(c, c->rank);
 	sound = clock->quality != TIMESYNC_DISRUPTED;

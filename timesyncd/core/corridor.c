@@ -1,5 +1,9 @@
-/* Fits the corridor's two walls by the likelihood of each drift, and learns how
- * long old points stay useful. */
+/*
+ * Estimates a peer's clock offset and drift. Each exchange gives an upper and a
+ * lower limit for the offset (two "points"). Two parallel lines, the "walls",
+ * are fitted to the tightest limits, and the estimate runs between them. The
+ * fit also learns how long old points stay useful. See corridor.h.
+ */
 #include "timesyncd/core/corridor.h"
 
 #include <math.h>
@@ -8,51 +12,74 @@
 #include "timesyncd/core/rate.h"
 #include "timesyncd/core/sigma.h"
 
-/* The least mean queue that is assumed. Kernel stamps have this much noise on
- * any network. */
+/*
+ * The least mean queueing delay that is assumed. Kernel timestamps have this
+ * much noise on any network.
+ */
 #define QUEUE_LEAST_NS 200.0
-/* The first guess of the mean queue, as a fraction of the round trip. */
+/*
+ * The first guess of the mean queueing delay, as a fraction of the round trip.
+ */
 #define QUEUE_OF_DELAY	  0.05
 #define QUEUE_FIRST_NS	  2000.0
 #define QUEUE_GUESS_TRIPS 3.0
-/* The random walk of a crystal's rate, per square root of a second: the first
- * guess, and the limits. */
+/*
+ * The "wander" is the random walk of a crystal's rate, per square root of a
+ * second. These are its first guess and its limits.
+ */
 #define WANDER_FIRST_PPB 1.5
 #define WANDER_LEAST_PPB 0.5
 #define WANDER_MOST_PPB	 1000.0
 #define WANDER_UP	 1.5
 #define WANDER_DOWN	 0.985
-/* An old point is moved away from its wall by this many sigmas of the random
- * walk. It is more than one sigma, because the single worst point decides a
- * hull. */
+/*
+ * The fit loosens an old measurement by this many sigmas of the clock's random
+ * walk since then. It is more than one sigma, because a single extreme
+ * measurement decides where a fitted line lies.
+ */
 #define LOOSE_SIGMAS 2.5
-/* A residual beyond STRANGE_SIGMAS raises the wander. A residual beyond
- * IMPOSSIBLE_SIGMAS drops all earlier points. */
+/*
+ * Limits for how far a new exchange may miss the prediction. Beyond
+ * STRANGE_SIGMAS, the assumed wander of the rate is raised. Beyond
+ * IMPOSSIBLE_SIGMAS, all earlier measurements are dropped.
+ */
 #define STRANGE_SIGMAS	  3.0
 #define IMPOSSIBLE_SIGMAS 8.0
 #define IMPOSSIBLE_QUEUES 2.0
 #define FEW_POINTS	  8.0
-/* After the points were dropped, the drift may be this far from its old
- * value. */
+/*
+ * After all measurements were dropped, the new drift is assumed to be within
+ * about this much of the old one.
+ */
 #define STEP_SPREAD_PPB 50000.0
-/* The cost of walls that are too close together, for each mean queue that is
- * missing between them. */
+/*
+ * The fit's two lines (walls) cannot be closer than the shortest round trip. If
+ * they are, the fit's cost rises by this much for each mean queueing delay that
+ * is missing between them.
+ */
 #define NARROW_COST   20.0
 #define NARROW_QUEUES 0.4
-/* The sigma of the least of CORRIDOR_TRIPS round trips, in mean queues. */
+/*
+ * The likely error of the shortest of CORRIDOR_TRIPS round trips, in units of
+ * the mean queueing delay.
+ */
 #define TRIP_SIGMA_QUEUES 0.1
-/* Fewer round trips say too little about the least round trip. */
+/* The shortest round trip is trusted only after this many round trips. */
 #define TRIPS_ENOUGH	  16
 /* A drift whose sigma is below DRIFT_KNOWN_PPB becomes the prior of the next
  * fit, with a spread of PRIOR_SIGMAS sigmas. */
 #define DRIFT_KNOWN_PPB 1000.0
 #define PRIOR_SIGMAS	10.0
-/* An excess of more than this many mean queues comes from a burst of traffic,
- * not from the usual queue. */
+/*
+ * A packet that was delayed by more than this many mean queueing delays has met
+ * a burst of traffic, not the usual queue.
+ */
 #define BURST_QUEUES 5.0
 #define POINTS_USUAL 48
-/* Fits are at least FIT_GAP_NS apart if the last DENSE_POINTS points are closer
- * than that on average. */
+/*
+ * To save CPU time, fits are at least FIT_GAP_NS apart if the last DENSE_POINTS
+ * measurements came faster than that on average.
+ */
 #define DENSE_POINTS 8
 #define FIT_GAP_NS   INT64_C(250000000)
 /* The limit of the search for the drift. No real drift is larger. */
@@ -83,14 +110,21 @@ void corridor_init(struct corridor *corridor, double prior_drift_ppb,
 
 /* -- points as the fit sees them ------------------------------------------- */
 
-/* The points of one wall, mirrored if needed so that an excess is positive. x
- * is in seconds from the newest point, so it is at most 0. y is in ns from the
- * fit's base, plus the allowance for wander, loose_ns. */
+/*
+ * The measurements (points) of one packet direction, prepared for the fit. A
+ * "wall" is the line through the fastest of them. For the lower wall the sign
+ * is inverted, so that more queueing always gives a larger y.
+ *
+ * x is in seconds from the newest point, so it is at most 0. y is the offset in
+ * ns from the fit's base, plus loose_ns, an allowance for how far the clock may
+ * have wandered since.
+ */
 struct side {
 	double x[CORRIDOR_POINTS], y[CORRIDOR_POINTS];
 	double loose_ns[CORRIDOR_POINTS], weight[CORRIDOR_POINTS];
 	uint32_t count;
-	double turn; /* 1 for the upper wall, -1 for the lower one */
+	/* The sign of y: 1 for the upper wall, -1 for the lower one. */
+	double turn;
 	double queue_ns;
 };
 
@@ -127,8 +161,11 @@ static void fill_side(struct side *side, const struct corridor_wall *wall,
 	}
 }
 
-/* Returns the wall's position for a drift f: the least y - f x, mirrored like
- * the side. */
+/*
+ * Returns the value at x = 0 of the "wall": the line with this drift that
+ * touches the side's points from below. That is the least y - slope * x. For
+ * the lower side the sign is inverted, as in its points.
+ */
 static double hull(const struct side *side, double drift_ppb)
 {
 	double slope = side->turn * drift_ppb;
@@ -139,8 +176,10 @@ static double hull(const struct side *side, double drift_ppb)
 	return least;
 }
 
-/* Returns the weighted sum of the points' excesses over the wall, in mean
- * queues. */
+/*
+ * Returns the weighted sum of the points' distances from the line with this
+ * drift and the value wall_ns at x = 0. The unit is the mean queueing delay.
+ */
 static double strain(const struct side *side, double drift_ppb, double wall_ns)
 {
 	double slope = side->turn * drift_ppb;
@@ -152,13 +191,20 @@ static double strain(const struct side *side, double drift_ppb, double wall_ns)
 	return sum_ns / side->queue_ns;
 }
 
-/* The positions of both walls for one drift, each mirrored like its side. */
+/*
+ * For one drift: the values at x = 0, in ns, of the lines that touch the upper
+ * and the lower points. `bottom` has its sign inverted.
+ */
 struct walls {
 	double top, bottom;
 };
 
-/* Minus the logarithm of a drift's likelihood, prior included. Walls closer
- * than the least round trip are as good as impossible. */
+/*
+ * Returns the cost of a drift: minus the logarithm of its likelihood, prior
+ * included. Sets *walls to the two lines that enclose the offset with that
+ * drift. Lines that are closer than the shortest round trip are nearly
+ * impossible, and get a high cost.
+ */
 static double cost_of(const struct sides *sides, double drift_ppb,
 		      struct walls *walls)
 {
@@ -242,7 +288,10 @@ static double fading(double x)
 	return root;
 }
 
-/* How far from the best drift the likelihood is down to a hundredth or so. */
+/*
+ * Returns how far from the drift `best`, in the direction `sign`, the
+ * likelihood has fallen to about a hundredth.
+ */
 static double reach_ppb(const struct sides *sides, double best, double sign)
 {
 	double enough = cost(sides, best) + 4.5;
@@ -273,9 +322,12 @@ static void gather(struct moments *sum, const struct walls *walls, double f,
 	sum->width += weight * (top - bottom);
 }
 
-/* Returns the effective number of points that decide a wall. A point counts if
- * its allowance for wander is below the wall's own error. That error is the
- * mean queue divided by this number, so the function iterates. */
+/*
+ * Returns the effective number of measurements that decide the side's fitted
+ * line. An old measurement counts if the clock's possible wander since then
+ * (loose_ns) is below the line's own error. That error is the mean queueing
+ * delay divided by this number, so the function iterates.
+ */
 static double holders(const struct side *side)
 {
 	double count = side->count;
@@ -294,8 +346,11 @@ static double holders(const struct side *side)
 	return count;
 }
 
-/* Returns the sigma of the corridor's middle for a known drift. Each wall is
- * off by about its mean queue divided by its number of points. */
+/*
+ * Returns the sigma of the estimated offset, for a known drift. The estimate is
+ * the middle between two fitted lines, the walls. Each wall is off by about its
+ * mean queueing delay divided by its number of measurements.
+ */
 static double wall_sigma_ns(const struct sides *sides)
 {
 	double top = sides->upper.queue_ns / holders(&sides->upper);
@@ -312,8 +367,11 @@ static void average(struct corridor *corridor, const struct sides *sides,
 	enum { STEPS = 12 };
 	double best = best_drift(sides);
 	double least = cost(sides, best);
-	/* If a clock has broken the limit of its rate, the best fit may lie
-	 * outside that limit. */
+	/*
+	 * Keep the grid of drifts within +-DRIFT_MOST_PPB. If a clock runs
+	 * faster or slower than is allowed, the best fit may lie outside that
+	 * limit.
+	 */
 	double below =
 		smaller(reach_ppb(sides, best, -1), best + DRIFT_MOST_PPB);
 	double above =
@@ -342,9 +400,12 @@ static void average(struct corridor *corridor, const struct sides *sides,
 	corridor->width_ns = sum.width / sum.weight;
 }
 
-/* Returns the mean excess over the wall. Points that wander has blurred have
- * little weight. An excess is cut to BURST_QUEUES times the guess, and the
- * guess itself counts as two points. */
+/*
+ * Returns the mean queueing delay of one direction: the mean distance of its
+ * points from the line through the fastest ones. Old points have little weight,
+ * because the clock has wandered since. A distance is cut to BURST_QUEUES times
+ * guess_ns, and guess_ns itself counts as two points.
+ */
 static double mean_excess_ns(const struct side *side, double drift_ppb,
 			     double guess_ns)
 {
@@ -386,9 +447,12 @@ static void fill_sides(struct sides *sides, const struct corridor *corridor,
 		  corridor->wander_ppb);
 }
 
-/* Estimates the mean queue and the least round trip. The clocks' offset cancels
- * out in a round trip, so this works whatever the clocks do. The sum of two
- * exponential queues has a median of 1.68 mean queues. */
+/*
+ * Estimates the mean queueing delay of one direction, and the round trip
+ * without queues. The clocks' offset cancels out in a round trip, so this works
+ * whatever the clocks do. The sum of two exponential delays has a median of
+ * 1.68 times the mean of one.
+ */
 static void learn_trips(struct corridor *corridor)
 {
 	uint32_t count = corridor->trip_count < CORRIDOR_TRIPS
@@ -410,15 +474,20 @@ static void learn_trips(struct corridor *corridor)
 	queue_ns = larger((queue_ns * count + guess_ns * QUEUE_GUESS_TRIPS) /
 				  (count + QUEUE_GUESS_TRIPS),
 			  QUEUE_LEAST_NS);
-	/* The least of n round trips still contains queues of about sqrt(1.6 /
-	 * n) times the mean. */
+	/*
+	 * Even the shortest of n round trips contains about sqrt(1.6 / n) mean
+	 * queueing delays. Subtract them.
+	 */
 	corridor->queue_ns = queue_ns;
 	corridor->least_trip_ns =
 		(double)least_ns - queue_ns * sqrt(1.6 / count);
 }
 
-/* Divides the round trip's mean queue between the two walls, in proportion to
- * their excesses. */
+/*
+ * Divides the round trip's mean queueing delay between the two directions
+ * (upper and lower). Each gets a share in proportion to how far its
+ * measurements scatter from their fitted line.
+ */
 static void learn_queues(struct corridor *corridor, const struct sides *sides)
 {
 	double queue_ns = corridor->queue_ns;
@@ -450,8 +519,11 @@ static void fit(struct corridor *corridor, int64_t base_ns)
 
 	learn_trips(corridor);
 	fill_sides(&sides, corridor, base_ns);
-	/* Fit with all points first. With a wrong drift, good points would look
-	 * like bursts. */
+	/*
+	 * Fit with all measurements first, and only then ignore those that
+	 * bursts of traffic have delayed. With a wrong drift, good measurements
+	 * would look delayed.
+	 */
 	corridor->drift_ppb = best_drift(&sides);
 	learn_queues(corridor, &sides);
 	fill_sides(&sides, corridor, base_ns);
@@ -471,9 +543,11 @@ static void drop(struct corridor_wall *wall, uint32_t index)
 		wall->points[i] = wall->points[i + 1];
 }
 
-/* If the wall is full, drops the least useful point: the one furthest from the
- * wall, with its allowance for wander. The newest quarter of the points always
- * stays. */
+/*
+ * Makes room for one more measurement (point) in `wall`. If it is full, drops
+ * the least useful point: the one furthest from the fitted line, where age adds
+ * to the distance. The newest quarter of the points always stays.
+ */
 static void make_room(struct corridor *corridor, struct corridor_wall *wall,
 		      double turn)
 {
@@ -506,8 +580,10 @@ static void put(struct corridor *corridor, struct corridor_wall *wall,
 	wall->count++;
 }
 
-/* Merges an exchange into the last point of the same burst. The value with the
- * shorter queue stays. */
+/*
+ * Merges an exchange into the last point, which is from the same burst of
+ * requests. Of the two values, the one that met less queueing delay stays.
+ */
 static void merge(struct corridor *corridor, struct corridor_wall *wall,
 		  double turn, int64_t at_ns, int64_t y_ns)
 {
@@ -522,8 +598,10 @@ static void merge(struct corridor *corridor, struct corridor_wall *wall,
 	wall->points[last].y_ns = y_ns;
 }
 
-/* Records the round trip of the newest points. For a burst, it combines the
- * best value of each direction. */
+/*
+ * Records the round trip of the newest exchange. For a burst of exchanges, it
+ * combines the fastest packet of each direction.
+ */
 static void note_trip(struct corridor *corridor)
 {
 	uint32_t last = corridor->upper.count - 1;
@@ -572,8 +650,11 @@ static void forget(struct corridor *corridor, double spread_ppb)
 	corridor->surprises = surprises;
 }
 
-/* Compares a new exchange with the prediction, and adapts the wander. Returns
- * false if it has dropped all earlier points. */
+/*
+ * Compares a new exchange with the predicted offset, and adapts wander_ppb, the
+ * assumed random walk of the rate. If the exchange is impossibly far off, drops
+ * all earlier measurements and returns false.
+ */
 static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 		  int64_t lower_ns, bool is_burst)
 {
@@ -595,8 +676,11 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	}
 	if (is_burst)
 		return true;
-	/* If the walls are too close together, the rate wanders more than
-	 * assumed. */
+	/*
+	 * The lines fitted to the two directions should be a round trip apart.
+	 * If they are clearly closer, the rate wanders more than assumed, so
+	 * raise wander_ppb.
+	 */
 	if (corridor->trip_count >= TRIPS_ENOUGH &&
 	    corridor->width_ns <
 	    corridor->least_trip_ns - NARROW_QUEUES * corridor->queue_ns)
@@ -608,9 +692,11 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	return true;
 }
 
-/* A fit costs far more than the rest of an exchange. During long fast polling
- * there are many points, so one more point changes little, and the fit can
- * wait. */
+/*
+ * Returns true if the fit can be skipped for this exchange. A fit takes far
+ * more CPU time than the rest of an exchange. During long fast polling there
+ * are many measurements, so one more changes little.
+ */
 static bool may_put_off_fit(const struct corridor *corridor, int64_t at_ns)
 {
 	const struct corridor_wall *wall = &corridor->upper;

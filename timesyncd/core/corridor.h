@@ -30,7 +30,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CORRIDOR_POINTS 102 /* the most points of one wall */
+/* The most measurements that are kept for one direction. */
+#define CORRIDOR_POINTS 102
 #define CORRIDOR_TRIPS	64
 
 struct corridor_wall {
@@ -39,26 +40,42 @@ struct corridor_wall {
 		int64_t y_ns;
 	} points[CORRIDOR_POINTS]; /* oldest first */
 	uint32_t count;
-	/* The mean excess of the points over this wall: b in the formula
-	 * above. */
+	/*
+	 * The mean queueing delay in this direction: the mean distance of the
+	 * points from the line through the fastest ones.
+	 */
 	double queue_ns;
 };
 
 struct corridor {
 	struct corridor_wall upper, lower;
-	/* The most points that each wall keeps. It is 48 unless it is changed
-	 * before the first point. */
+	/*
+	 * The most measurements that `upper` and `lower` each keep. It is 48
+	 * unless it is changed before the first measurement.
+	 */
 	uint32_t capacity;
-	/* A ring of the last round trips (upper - lower). The clocks' offset
-	 * cancels out in them. */
+	/*
+	 * A ring of the last round-trip times. Unlike one-way measurements,
+	 * they do not depend on the clocks' offset.
+	 */
 	int64_t trips_ns[CORRIDOR_TRIPS];
 	/* The number of all round trips so far, also those that have left the
 	 * ring. */
 	uint32_t trip_count;
 	double prior_drift_ppb, prior_spread_ppb;
-	double wander_ppb; /* per square root of a second */
-	/* The fit, refreshed by corridor_add(). */
-	/* Our raw time of the newest point; offset_ns holds for that time. */
+	/*
+	 * The assumed random walk of the rate, in ppb per square root of a
+	 * second.
+	 */
+	double wander_ppb;
+	/*
+	 * The remaining fields are the result of the fit. corridor_add()
+	 * updates them.
+	 */
+	/*
+	 * Our raw time of the newest measurement. offset_ns is the peer's clock
+	 * minus ours at that time.
+	 */
 	int64_t at_ns;
 	/* Raw time of the last full fit. Since then, offset_ns has only
 	 * followed the drift. */
@@ -66,12 +83,18 @@ struct corridor {
 	int64_t offset_ns;
 	double drift_ppb;
 	double offset_sigma_ns, drift_sigma_ppb;
-	double width_ns; /* The distance between the walls. */
+	/*
+	 * The distance between the two lines that are fitted to the fastest
+	 * packets of each direction.
+	 */
+	double width_ns;
 	/* The mean time in queues in one direction, estimated from the round
 	 * trips. */
 	double queue_ns;
-	/* The estimated round trip without queues. The walls must be at least
-	 * this far apart. */
+	/*
+	 * The estimated round trip without queueing. A plausible fit has a
+	 * width_ns of at least this much.
+	 */
 	double least_trip_ns;
 	uint64_t surprises;
 };
@@ -79,12 +102,18 @@ struct corridor {
 void corridor_init(struct corridor *corridor, double prior_drift_ppb,
 		   double prior_spread_ppb);
 
-/* Adds one exchange, or the best value of each direction over a burst. at_ns is
- * our raw time, and must not be before that of the last call. The peer's clock
- * minus ours is at most upper_ns minus the request's delay, and at least
- * lower_ns plus the answer's delay. An exchange less than merge_ns after the
- * last point belongs to the same burst. Returns false if the exchange is far
- * from the prediction; all earlier points were then dropped. */
+/*
+ * Adds one exchange, or the fastest packet of each direction in a burst of
+ * exchanges. at_ns is our raw time, and must not be before that of the last
+ * call.
+ *
+ * upper_ns is T2 - T1: the peer's clock minus ours, plus the request's delay.
+ * lower_ns is T3 - T4: the same offset, minus the answer's delay. An exchange
+ * less than merge_ns after the last one belongs to the same burst.
+ *
+ * Returns false if the exchange is far from the prediction; all earlier
+ * measurements were then dropped.
+ */
 bool corridor_add(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 		  int64_t lower_ns, int64_t merge_ns);
 

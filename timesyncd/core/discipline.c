@@ -1,4 +1,7 @@
-/* Slewing the published line. */
+/*
+ * Moves the published clock towards the measured time by changing its rate
+ * (slewing), never by a step.
+ */
 #include "timesyncd/core/discipline.h"
 
 #include <math.h>
@@ -8,7 +11,10 @@
 #include "common/units.h"
 #include "timesyncd/core/sigma.h"
 
-/* A residual beyond this many sigmas is not noise. */
+/*
+ * If the published clock is further than this many sigmas from the measured
+ * time, the difference (the residual) is not noise.
+ */
 #define SURE_SIGMAS 3.0
 /* The largest fraction of such a residual that is corrected in one second. */
 #define FASTEST_RATE 0.7
@@ -17,8 +23,10 @@ void discipline_configure(struct discipline *discipline, double adjustment_rate,
 			  int64_t max_slew_ppb, int64_t max_rate_ppb,
 			  int64_t max_correction_ns)
 {
-	/* To correct more than the whole residual in a second would
-	 * overshoot. */
+	/*
+	 * adjustment_rate is the fraction of the clock's error that is
+	 * corrected each second. More than 1 would overshoot.
+	 */
 	discipline->adjustment_rate = adjustment_rate < 1 ? adjustment_rate : 1;
 	discipline->max_slew_ppb = max_slew_ppb;
 	discipline->max_rate_ppb = max_rate_ppb;
@@ -75,7 +83,10 @@ static double clip(double v, double limit)
 	return v > limit ? limit : v < -limit ? -limit : v;
 }
 
-/* Charges the slew between the last bend and raw_ns to the hourly budget. */
+/*
+ * Adds the correction that was slewed between the last update and raw_ns to the
+ * budget that limits the slews of an hour.
+ */
 static void settle(struct discipline *discipline, int64_t raw_ns)
 {
 	guard_budget_spend(&discipline->budget, raw_ns,
@@ -83,8 +94,10 @@ static void settle(struct discipline *discipline, int64_t raw_ns)
 					   discipline->slew_ppb));
 }
 
-/* Returns the largest slew that max_slew and the budget allow for the next
- * second. One ns per second is one ppb. */
+/*
+ * Returns the largest slew for the next second, in ppb (ns per second). It is
+ * limited by max_slew, and by what is left of the hourly budget max_correction.
+ */
 static double slew_limit_ppb(struct discipline *discipline, int64_t raw_ns,
 			     double wanted_ppb)
 {
@@ -99,8 +112,11 @@ static double slew_limit_ppb(struct discipline *discipline, int64_t raw_ns,
 	return limit_ppb;
 }
 
-/* Two raw clocks cannot drift apart faster than max_rate, whatever a line
- * through a few noisy points says. */
+/*
+ * Sets the published clock's offset at raw_ns, and its rate: drift_ppb plus
+ * slew_ppb, each cut to its limit. The drift is cut to max_rate, because two
+ * raw clocks cannot drift apart faster, whatever a few noisy measurements say.
+ */
 static void set_line(struct discipline *discipline, int64_t raw_ns,
 		     int64_t offset_ns, double drift_ppb, double slew_ppb)
 {
@@ -115,9 +131,12 @@ static void set_line(struct discipline *discipline, int64_t raw_ns,
 		(int32_t)lround(discipline->coast_ppb + slew_ppb);
 }
 
-/* Returns the fraction of the residual to correct in the next second.
- * adjustment_rate applies to a residual that may be noise. A larger residual is
- * corrected faster, up to FASTEST_RATE. */
+/*
+ * Returns the fraction of residual_ns, the published clock's distance from the
+ * measured time, to correct in the next second. That is adjustment_rate if the
+ * residual may be noise. A larger residual is corrected faster, up to
+ * FASTEST_RATE.
+ */
 static double pull(const struct discipline *discipline, double residual_ns,
 		   double sigma_ns)
 {
@@ -151,8 +170,12 @@ static int64_t into_aim(const struct discipline *discipline, int64_t offset_ns)
 						   : offset_ns;
 }
 
-/* Bends the line by slew_ppb. If the line is too far outside `aim`, it catches
- * up with target_ns instead, which lies within `aim`. */
+/*
+ * Changes the published clock's rate at raw_ns to drift_ppb plus slew_ppb. If
+ * the clock's offset is too far outside discipline->aim, the interval in which
+ * it belongs, a much faster slew is used instead. It catches up with the offset
+ * target_ns, which lies within that interval.
+ */
 static void bend(struct discipline *discipline, int64_t raw_ns,
 		 int64_t target_ns, double drift_ppb, double slew_ppb)
 {

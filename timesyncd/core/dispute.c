@@ -1,4 +1,7 @@
-/* Opens and settles disputes about the bound. */
+/*
+ * Handles a "dispute": a time source that used to agree gives a time outside
+ * our error bound, so all sources are asked again.
+ */
 #include "timesyncd/core/dispute.h"
 
 #include <inttypes.h>
@@ -22,8 +25,12 @@ static struct interval claim_at(const struct timesync *t,
 			  claim->measured_ns);
 }
 
-/* Answers that arrived after asked_ns keep their votes, because they are as new
- * as the answer of `source`. */
+/*
+ * Opens a dispute, because `source` contradicts our error bound. Earlier
+ * answers of all peers become invalid, and those peers are asked again. Answers
+ * that arrived after asked_ns stay valid, because they are as new as the answer
+ * of `source`.
+ */
 static void open_dispute(struct timesync *t, const struct peer *source,
 			 int64_t asked_ns, int64_t raw_ns)
 {
@@ -50,8 +57,12 @@ static void open_dispute(struct timesync *t, const struct peer *source,
 	state_hurry(t, raw_ns);
 }
 
-/* A node opens no dispute with its leader, because a leader that contradicts it
- * ends SYNCED anyway (select.h). */
+/*
+ * Returns true if this peer, which contradicts our error bound, may open a
+ * dispute, in which all sources are asked again. A node opens none with its
+ * leader, because a leader that contradicts it ends the state SYNCED anyway
+ * (select.h).
+ */
 static bool may_open(const struct timesync *t, const struct peer *peer,
 		     int64_t raw_ns)
 {
@@ -97,8 +108,11 @@ void dispute_note_answer(struct timesync *t, struct peer *peer,
 	if (party->dissents && may_open(t, peer, raw_ns))
 		open_dispute(t, peer, asked_ns, raw_ns);
 	party->agreed = !party->dissents;
-	/* Our oscillator's rate may have changed. Claims that age by the old
-	 * rate would never agree with each other. */
+	/*
+	 * If most references contradict us, our oscillator's rate may have
+	 * changed, so forget the measured rate. Answers that are extrapolated
+	 * at the old rate would never agree with each other.
+	 */
 	if (!t->dispute.overruled && most_references_dissent(t)) {
 		t->dispute.overruled = true;
 		ageing_forget(t);
@@ -121,9 +135,11 @@ bool dispute_defers(const struct timesync *t, uint32_t index)
 	return false;
 }
 
-/* Returns true if new answers back our bound against the dispute's claim. Nodes
- * cannot refute a reference, because they may have been paused together with
- * us. */
+/*
+ * Returns true if new answers confirm our error bound against the source that
+ * contradicted it. If that source is an external reference, only other
+ * references count. Nodes may have been paused together with us.
+ */
 static bool is_refuted(const struct timesync *t, int64_t raw_ns)
 {
 	const struct dispute *dispute = &t->dispute;
@@ -171,8 +187,11 @@ void dispute_drop(struct timesync *t)
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct dispute_party *party = &t->peers[i].party;
 
-		/* A silent source has taken neither side, so it keeps
-		 * `agreed`. */
+		/*
+		 * Our time was dropped, so the sources that contradicted it
+		 * count as having agreed. A source that does not answer has
+		 * taken neither side, so its `agreed` stays as it is.
+		 */
 		party->agreed = party->dissents ||
 				(party->agreed && t->peers[i].misses > 0);
 		party->dissents = false;

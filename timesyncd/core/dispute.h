@@ -1,6 +1,8 @@
-/* A dispute opens when a source that used to agree contradicts our bound.
- * Either that source is wrong, or our raw clock was paused. After a pause, all
- * earlier answers are wrong together.
+/*
+ * A "dispute" opens when a time source that used to agree gives a time outside
+ * our error bound. Either that source is wrong, or our raw clock was paused.
+ * After a pause, all earlier answers are wrong together. The states of a
+ * dispute:
  *
  *	none --such an answer--> open --a majority of new answers--> none
  *	open --as many new answers for the bound as against it--> none
@@ -23,22 +25,39 @@
 struct peer;
 struct timesync;
 
-/* One source's part in disputes. All zero at the start. */
+/*
+ * What is recorded about one time source for disputes, in which a source
+ * contradicts our error bound. All zero at the start.
+ */
 struct dispute_party {
-	/* The source's last claim agreed with the bound, and was not
-	 * outvoted. */
+	/*
+	 * True if the source's last time agreed with our error bound, and no
+	 * majority contradicted it.
+	 */
 	bool agreed;
-	/* The source's last claim contradicted the bound when it arrived. */
+	/*
+	 * True if the source's last time was outside our error bound when it
+	 * arrived.
+	 */
 	bool dissents;
-	/* A dispute took the source's vote, and the source has not answered
-	 * since. */
+	/*
+	 * True if a dispute has made the source's last answer invalid, and the
+	 * source has not answered since.
+	 */
 	bool recalled;
-	int64_t lost_ns; /* Raw time at which the source last lost a dispute. */
+	/*
+	 * Raw time at which other sources last refuted this source in a
+	 * dispute.
+	 */
+	int64_t lost_ns;
 	/* How long after lost_ns the source may open another dispute. */
 	int64_t wait_ns;
 };
 
-/* All zero if there is no dispute. */
+/*
+ * A source's contradiction of our error bound, while all sources are asked
+ * again. All zero if there is none.
+ */
 struct dispute {
 	bool open;
 	bool by_reference;
@@ -47,27 +66,39 @@ struct dispute {
 	struct bound_witness claim;
 };
 
-/* Call after an answer of `peer` was accepted; it may open a dispute. asked_ns
- * is the raw time of the request. */
+/*
+ * Compares an accepted answer of `peer` with our error bound. A contradiction
+ * may open a dispute, in which all sources are asked again. asked_ns is the raw
+ * time of the request.
+ */
 void dispute_note_answer(struct timesync *t, struct peer *peer,
 			 int64_t asked_ns, int64_t raw_ns);
 
-/* Returns true if the dissenting claim of t->peers[index] must wait for the
- * sources that are being asked again. Otherwise the two fastest nodes would be
- * a majority. */
+/*
+ * Returns true if the time of the node t->peers[index], which contradicts ours,
+ * must be ignored until the other sources have answered again. Otherwise the
+ * two nodes that answer first would form a majority.
+ */
 bool dispute_defers(const struct timesync *t, uint32_t index);
 
-/* Ends the dispute if its source has lost. Call it after a judgement that kept
- * our own last interval, the extrapolation. `confirmed` means that a majority
- * has confirmed that interval. */
+/*
+ * Ends the dispute if the source that contradicted our error bound is refuted.
+ * Call it after a source selection that has kept our own last interval for the
+ * time. `confirmed` means that a majority has confirmed that interval.
+ */
 void dispute_settle(struct timesync *t, int64_t raw_ns, bool confirmed);
 
-/* Ends the dispute because the extrapolation was dropped, which leaves nothing
- * to dispute. */
+/*
+ * Ends the dispute because our own interval for the time was dropped, which
+ * leaves nothing to dispute.
+ */
 void dispute_drop(struct timesync *t);
 
-/* Returns t->truth for publication. During a dispute, the interval is widened
- * to cover the disputing claim. */
+/*
+ * Returns t->truth, our interval for the time, as it must be published. While a
+ * source disputes that interval, the result is widened to cover that source's
+ * time too.
+ */
 struct bound_witness dispute_cover(const struct timesync *t, int64_t raw_ns);
 
 #endif

@@ -1,5 +1,8 @@
-/* Replays the points of all servers through each model, and averages the
- * models. */
+/*
+ * Estimates clock offset and drift from several NTP servers together. The
+ * stored exchanges (points) of all servers pass through Kalman filters with
+ * different assumptions (models), whose results are averaged. See ensemble.h.
+ */
 #include "timesyncd/core/ensemble.h"
 
 #include <math.h>
@@ -13,43 +16,77 @@
 #include "timesyncd/core/sigma.h"
 
 #define JITTER_LEAST_NS 1000.0
-/* A packet still fits if it is early by up to this many sigmas plus one jitter,
- * compared with its wall. */
+/*
+ * A packet may seem to arrive earlier than the model's fastest delay allows. It
+ * still fits the model if it is early by at most this many sigmas plus one
+ * jitter (the mean queueing delay).
+ */
 #define FITTING_SIGMAS 5.0
-/* An exchange is late if its round trip exceeds the distance of the walls by
- * this many jitters. */
+/*
+ * An exchange counts as late if its round trip exceeds the model's round trip
+ * without queues by this many jitters (mean queueing delays).
+ */
 #define LATE_JITTERS 8.0
-/* This many late exchanges in a row mean a longer route, however much they
- * scatter. */
+/*
+ * This many late exchanges in a row mean that packets take a longer network
+ * route, however much their delays scatter.
+ */
 #define DETOUR_POINTS 3u
-/* Half of the difference of two routes is known from their medians to within
- * this many jitters. */
+/*
+ * When the network route changes, the median round trips give half of the
+ * change in delay to within this many jitters (mean queueing delays).
+ */
 #define SIDE_JITTERS 0.3
-/* The log-likelihoods of a late exchange, and of a change of route or clock. */
+/*
+ * The log-likelihoods that are added to a model's score for a late exchange,
+ * and for a change of the network route or a jump of a clock.
+ */
 #define LATE_SCORE   (-8.0)
 #define CHANGE_SCORE (-16.0)
-/* The start of a detour may be misdated. So a detour's bias is reset after
- * fewer sigmas than a wall, and at a smaller cost in likelihood. */
+/*
+ * A detour is a network route that is longer than the shortest one, and adds a
+ * bias to the measured offset. Its start may be misdated. So the bias is
+ * estimated anew after a miss of only DETOUR_SIGMAS, fewer than for a clock
+ * jump, and at the smaller log-likelihood cost DETOUR_SCORE.
+ */
 #define DETOUR_SIGMAS 2.0
 #define DETOUR_SCORE  (-4.0)
-/* When a point must be dropped, EDGE_POINTS stay on each side of a change of
- * route. The NEWEST_POINTS newest always stay. */
+/*
+ * When a stored exchange (a point) must be dropped, EDGE_POINTS stay on each
+ * side of a change of the network route. The newest NEWEST_POINTS always stay.
+ */
 #define EDGE_POINTS   10u
 #define NEWEST_POINTS 24u
-/* The walk of a usual server's own clock, per square root of a second. */
+/*
+ * The random walk of a typical server's own clock, in ns per square root of a
+ * second.
+ */
 #define STEADY_WALK_NS 500.0
-/* The guess of the drift loses its weight as the points span more time. */
+/*
+ * The caller's guess of the drift loses weight as the measurements span more
+ * time: its sigma grows by this much for each second.
+ */
 #define GUESS_FADES_PPB_PER_S 30.0
 
-/* The indexes of the states. Member m has its upper wall at 1 + 2 m, and its
- * lower wall at 2 + 2 m. The biases follow the walls, and exist only for
- * members with a detour. */
+/*
+ * The indexes of the Kalman filter's states. After the drift, server m has two
+ * "walls", at 1 + 2 m and 2 + 2 m. They are the values of T2 - T1 and of T3 -
+ * T4 without queueing. Then come the biases of the offset, only for servers
+ * whose packets have taken a longer route.
+ */
 enum { DRIFT, STATES = 1 + 3 * ENSEMBLE_MEMBERS };
 
-/* The shapes of noise that are tried. They range from pure queues to almost
- * normal noise. The last two assume servers whose own clocks wander. */
+/*
+ * The kinds of delay noise that the models try. They range from pure
+ * exponential queueing delay to almost normal noise. The last two assume
+ * servers whose own clocks wander.
+ */
 static const struct shape {
-	double queue, noise; /* fractions of the jitter */
+	/*
+	 * The sizes of the exponential and the normal part, as fractions of the
+	 * measured jitter.
+	 */
+	double queue, noise;
 	/* The random walk of each server's clock, per square root of a
 	 * second. */
 	double walk_ns;
@@ -73,18 +110,29 @@ struct model {
 	double wander_ppb;
 	double score; /* logarithm of the likelihood */
 	uint32_t walls, states;
-	/* The index of each member's bias among the states; 0 if it has no
-	 * bias. */
+	/*
+	 * For each server, the index in `mean` of the offset bias that a longer
+	 * network route causes; 0 if the server has no such state.
+	 */
 	uint32_t bias[ENSEMBLE_MEMBERS];
 	/* The sigma with which each bias began. */
 	double bias_prior_ns[ENSEMBLE_MEMBERS];
-	/* The drift is in ppb. The walls are in ns from their member's first
-	 * offset, and the biases in ns. */
+	/*
+	 * The Kalman filter's state. The drift is in ppb. Each server's two
+	 * one-way offsets (its walls) are in ns from that server's first
+	 * measured offset. The biases are in ns.
+	 */
 	double mean[STATES];
 	double covariance[STATES][STATES];
-	/* The number of late exchanges in a row. */
+	/*
+	 * For each server, the number of exchanges in a row whose round trip
+	 * was far too long.
+	 */
 	uint32_t late_count[ENSEMBLE_MEMBERS];
-	/* Bit m is set if the last point of member m began new walls. */
+	/*
+	 * Bit m is set if the last exchange with server m showed a clock jump,
+	 * which restarted that server's states.
+	 */
 	uint32_t changed;
 };
 
@@ -100,9 +148,11 @@ static double square(double x)
 
 /* -- the points of one server ---------------------------------------------- */
 
-/* Estimates the mean queue of one direction. Successive round trips differ by
- * 1.5 mean queues on average. These differences do not depend on the clocks,
- * and a new route changes only one of them. */
+/*
+ * Estimates the mean queueing delay of one direction. Successive round trips
+ * differ by 1.5 times that mean on average. These differences do not depend on
+ * the clocks, and a new network route changes only one of them.
+ */
 static double measure_jitter_ns(const struct ensemble_member *member)
 {
 	const uint32_t count = member->count - 1;
@@ -118,9 +168,12 @@ static double measure_jitter_ns(const struct ensemble_member *member)
 	return fmax((double)sum_ns / count / 1.5, JITTER_LEAST_NS);
 }
 
-/* Assigns each point to a route, and finds the shortest route. A suspect point
- * gets the route of the point before it. A past route of one or two points may
- * come from a wrong stamp, so it does not count as the shortest. */
+/*
+ * Assigns each stored exchange (point) to a network route by its round trip,
+ * and finds the shortest route. A point that is marked `suspect`, as too slow,
+ * gets the route of the point before it. A past route of only one or two points
+ * may come from a wrong timestamp, so it does not count as the shortest.
+ */
 static void find_routes(struct ensemble_member *member)
 {
 	int64_t trips_ns[ENSEMBLE_POINTS] = {0},
@@ -160,15 +213,21 @@ bool ensemble_has_detour(const struct ensemble_member *member)
 	return false;
 }
 
-/* Returns the index of the least useful point of a member that is full. */
+/*
+ * Returns the index of the least useful stored exchange of a server whose array
+ * is full.
+ */
 static uint32_t spare_point(const struct ensemble_member *member)
 {
 	const struct ensemble_point *points = member->points;
 	const uint32_t last = ENSEMBLE_POINTS - 1;
 	uint32_t edge = last, spare;
 
-	/* Drop a late, suspect point first. No model uses such points, and the
-	 * guard may mark hundreds in a row. */
+	/*
+	 * First choose a point that is marked `suspect` and whose round trip is
+	 * far too long. No model uses such points, and the check against delay
+	 * attacks (guard.h) may mark hundreds in a row.
+	 */
 	for (uint32_t i = 0; i <= last; i++)
 		if (points[i].suspect &&
 		    (double)(points[i].delay_ns - points[i].route_ns) >
@@ -214,9 +273,12 @@ void ensemble_add(struct ensemble_member *member,
 
 /* -- one model ------------------------------------------------------------- */
 
-/* Advances the model by age_s. All walls move together, by the drift and by its
- * random walk. The two walls of one server also move with that server's own
- * clock. */
+/*
+ * The Kalman filter's prediction step: advances the model by age_s seconds. The
+ * offset states of all servers ("walls") move together, by our drift and by its
+ * random walk. The two states of one server also move with that server's own
+ * clock.
+ */
 static void predict(struct model *model, double age_s)
 {
 	double(*p)[STATES] = model->covariance;
@@ -239,15 +301,23 @@ static void predict(struct model *model, double age_s)
 	p[DRIFT][DRIFT] += walk;
 }
 
-/* One direction of an exchange. It measures the sum of a wall and a bias. */
+/*
+ * One direction of an exchange. Its value y_ns measures the sum of two states:
+ * the one-way offset without queueing (at index `wall`), and the bias of the
+ * server's network route.
+ */
 struct packet {
 	uint32_t wall, member;
-	double turn; /* 1 for the upper wall, -1 for the lower one */
+	/* 1 for the request, whose delay raises y_ns; -1 for the answer. */
+	double turn;
 	double y_ns, jitter_ns;
 };
 
-/* Returns the entry of `row` for the packet's bias; 0 if there is no bias.
- * `row` is the vector of means, or one row of the covariance matrix. */
+/*
+ * Returns the entry of `row` for the offset bias of the packet's network route;
+ * 0 if that server has no bias state. `row` is the vector of means, or one row
+ * of the covariance matrix.
+ */
 static double bias_in(const struct model *model, const struct packet *packet,
 		      const double *row)
 {
@@ -304,9 +374,12 @@ static void begin_wall(struct model *model, const struct packet *packet)
 		packet->turn * model->shape.queue * packet->jitter_ns;
 }
 
-/* Begins a new route for member m. Its walls keep their middle, and move to the
- * distance that the usual round trip trip_ns gives. The route gets a new
- * bias. */
+/*
+ * Tells the model that packets of server m take a new network route, whose
+ * usual round trip is trip_ns. The server's two one-way offsets keep their
+ * middle, and move apart to match that round trip. The offset bias that the
+ * route causes is estimated anew.
+ */
 static void begin_route(struct model *model,
 			const struct ensemble_member *member, uint32_t m,
 			int64_t trip_ns)
@@ -365,11 +438,14 @@ static void observe(struct model *model, const struct packet *packet)
 	model->score += fmax(got.score - log(model->shape.queue), CHANGE_SCORE);
 }
 
-/* Narrows the model by assuming that all detours are alike, as after a change
- * of our uplink. They lengthen the requests' way (side 1), the answers' way
- * (-1), or both equally (0). Otherwise the clock's error during such a change
- * would stay in the biases. The likelihood changes by the ratio of the
- * posterior density to the prior density. */
+/*
+ * Narrows the model by assuming that the routes to all servers have grown
+ * longer in the same way, as after a change of our uplink. The extra delay is
+ * in the requests (side 1), in the answers (-1), or in both equally (0).
+ * Without this, our clock's error during such a change would be taken for a
+ * bias of the routes. The likelihood changes by the ratio of the posterior
+ * density to the prior density.
+ */
 static void assume_side(struct model *model,
 			struct ensemble_member *const *members, int side)
 {
@@ -399,9 +475,11 @@ static void assume_side(struct model *model,
 	}
 }
 
-/* Records that the walls of member m have jumped, by as much as a rate of
+/*
+ * Records that the offset of server m has jumped, by as much as a rate of
  * by_ppb would explain. If most servers jump at once, our own rate may have
- * changed by that much. */
+ * changed by that much, so the drift's variance is raised.
+ */
 static void note_change(struct model *model, uint32_t m, double by_ppb)
 {
 	model->late_count[m] = 0;
@@ -411,8 +489,12 @@ static void note_change(struct model *model, uint32_t m, double by_ppb)
 		model->covariance[DRIFT][DRIFT] += square(by_ppb);
 }
 
-/* Returns by how many jitters the round trip of the m-th member exceeds the
- * distance of its walls. That needs no prediction of the clock. */
+/*
+ * Begins a new network route in the model if the point `index` of server m
+ * shows one. Returns by how many jitters (mean queueing delays) the point's
+ * round trip exceeds the model's round trip without queues. That needs no
+ * prediction of the clock.
+ */
 static double follow_route(struct model *model,
 			   const struct ensemble_member *member, uint32_t m,
 			   uint32_t index)
@@ -438,8 +520,10 @@ static double follow_route(struct model *model,
 	return longer;
 }
 
-/* Returns true if the member is on a detour, and a different bias would explain
- * the point. */
+/*
+ * Returns true if the server's packets take a longer route than the shortest,
+ * and an asymmetry of that route could explain the point's offset.
+ */
 static bool fits_detour(const struct model *model,
 			const struct ensemble_member *member, uint32_t m,
 			const struct ensemble_point *point)
@@ -454,8 +538,11 @@ static bool fits_detour(const struct model *model,
 			       FITTING_SIGMAS * member->jitter_ns;
 }
 
-/* The first or last point of a detour may really belong to the shorter route,
- * and have met a queue. Such a point would put a wall in the wrong place. */
+/*
+ * Returns true for the first or last exchange on a longer network route (a
+ * detour). Such an exchange may really have taken the shorter route, and have
+ * waited in a queue. It would then distort the fit.
+ */
 static bool is_edge_of_detour(const struct ensemble_member *member,
 			      uint32_t index)
 {
@@ -509,7 +596,10 @@ static void take_point(struct model *model,
 	}
 }
 
-/* Takes all points in the order of their time, from at_ns on. */
+/*
+ * Feeds the stored exchanges of all servers into the model, in the order of
+ * their time. The model starts at the raw time at_ns.
+ */
 static void replay(struct model *model, struct ensemble_member *const *members,
 		   uint32_t count, int64_t at_ns)
 {
@@ -588,10 +678,12 @@ static void store_fit(struct ensemble_member *member,
 	member->wander_ppb = exp(average->log_wander.mean);
 }
 
-/* Returns the logarithm of a model's prior. Most oscillators are crystals,
- * which wander little, and most servers are steady. The points of a single
- * server hardly show whose clock moves. Without a penalty for a wandering
- * server, the fit would blame the server for our own wander. */
+/*
+ * Returns the logarithm of a model's prior probability. Most oscillators are
+ * crystals, which wander little, and most servers are steady. The exchanges
+ * with a single server hardly show whose clock moves. Without a penalty for a
+ * wandering server, the fit would blame the server for our own wander.
+ */
 static double prior_score(double wander_ppb, const struct shape *shape)
 {
 	return -log(fmax(wander_ppb, 1)) -
@@ -654,7 +746,11 @@ double ensemble_sigma_at_ns(const struct ensemble_member *member,
 		    square(member->wander_ppb * age_s) * age_s / 3);
 }
 
-/* Solves wander * age^1.5 / sqrt(3) = jitter for the age. */
+/*
+ * The first term is the age at which our clock's random walk reaches the
+ * jitter: wander * age^1.5 / sqrt(3) = jitter. The second limits the result
+ * while the drift is uncertain.
+ */
 double ensemble_memory_s(const struct ensemble_member *member)
 {
 	return fmin(cbrt(3 * square(member->jitter_ns / member->wander_ppb)),

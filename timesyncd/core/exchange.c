@@ -1,4 +1,7 @@
-/* Turns the stamps T1..T4 into an estimate and a proven interval. */
+/*
+ * Turns the four timestamps T1..T4 of an NTP-style exchange into an estimate of
+ * the clock offset, and an interval that certainly contains it.
+ */
 #include "timesyncd/core/exchange.h"
 
 #include <stdbool.h>

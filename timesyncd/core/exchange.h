@@ -1,15 +1,18 @@
-/* One exchange of four stamps, turned into what it proves.
+/*
+ * Computes what one request and its answer say about the peer's clock. The
+ * request leaves at T1 and arrives at T2; the answer leaves at T3 and arrives
+ * at T4.
  *
- * RFC 5905, section 8, with both raw clocks running at rates that differ by at
- * most rho:
+ * The formulas are those of RFC 5905, section 8. The rates of the two raw
+ * clocks differ by at most rho:
  *
- *	delay  = (T4 - T1) - (T3 - T2)
- *	offset = ((T2 - T1) + (T3 - T4)) / 2
+ *   delay  = (T4 - T1) - (T3 - T2)
+ *   offset = ((T2 - T1) + (T3 - T4)) / 2
  *
- * The offset is only an estimate. The proof rests on causality: the request and
- * the answer each arrived after they left. So at T4:
+ * That offset is only an estimate. An interval for it can be proven, because
+ * the request and the answer each arrived after they left. So at T4:
  *
- *	T3 - T4 <= peer's raw - ours <= T2 - T1 + rho * (T4 - T1)
+ *   T3 - T4  <=  peer's raw - ours  <=  T2 - T1 + rho * (T4 - T1)
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_EXCHANGE_H
 #define RAFTFS_TIMESYNCD_CORE_EXCHANGE_H
@@ -25,7 +28,10 @@
 #define EXCHANGE_RAW_MAX_NS (INT64_C(1) << 60)
 
 struct exchange_sample {
-	/* Our raw time of T4, or of T3 if the peer asked and we answered. */
+	/*
+	 * Our raw time at which the answer arrived (T4). If the peer asked and
+	 * we answered, the time at which our answer left (T3).
+	 */
 	int64_t at_ns;
 	/* Our raw time in the middle of the exchange; offset_ns holds for that
 	 * time. */
@@ -44,8 +50,10 @@ struct exchange_limits {
 	int64_t rho_ppb;      /* two raw clocks' rates differ by at most this */
 	int64_t precision_ns; /* The precision of one stamp. */
 	int64_t max_rtt_ns;
-	/* max_rtt_ns does not apply in the epoch of UTC. Only peer.c reads
-	 * this, because it knows the epoch. */
+	/*
+	 * If true, max_rtt_ns does not apply while the core measures UTC. Only
+	 * peer.c reads this, because it knows which time is measured.
+	 */
 	bool utc_at_any_rtt;
 };
 
@@ -64,12 +72,18 @@ exchange_measure_served(const struct exchange_limits *limits, int64_t t1_ns,
 			int64_t t2_ns, int64_t t3_ns, int64_t t4_ns,
 			struct exchange_sample *sample);
 
-/* Returns sample->proven, aged by `rate` to the later raw time raw_ns. */
+/*
+ * Returns the interval sample->proven as it stands at the later raw time
+ * raw_ns: moved and widened by the range of possible rates `rate`.
+ */
 struct interval exchange_proven_at(const struct exchange_sample *sample,
 				   int64_t raw_ns, struct rate_range rate);
 
-/* Returns the limit to use for a configured rho. If two rates are within rho of
- * each other, their ratio can differ from 1 by rho plus a second-order term. */
+/*
+ * Returns the limit to use in calculations for rho_ppb, the configured largest
+ * difference between two clocks' rates. The ratio of two such rates can differ
+ * from 1 by rho plus a second-order term, which is added here.
+ */
 int64_t exchange_effective_rho_ppb(int64_t rho_ppb);
 
 #endif

@@ -1,5 +1,8 @@
-/* Decides when to change between UTC and the fall-back, and tells readers by
- * the disruption counter. */
+/*
+ * Decides when users get UTC, and when they get the cluster's own time instead
+ * (the fall-back). Each change raises the clock's disruption counter, which
+ * tells readers that the time may have jumped.
+ */
 #include "timesyncd/core/fallback.h"
 
 #include <stddef.h>
@@ -7,18 +10,30 @@
 #include "timesyncd/core/bound.h"
 #include "timesyncd/core/reference.h"
 
-/* The fall-back begins this long before UTC's bound ends. The page is rewritten
- * once a second, and must not expire in between. */
+/*
+ * Users are switched to the cluster's own time this long before the UTC clock
+ * expires. The shared clock page is rewritten once a second, and must not
+ * expire in between.
+ */
 #define LEAVE_BEFORE_NS (3 * NS_PER_SEC / 2)
-/* UTC returns only if its bound lasts this long. That is more than
- * LEAVE_BEFORE_NS, so that a bound near its end causes only one change. */
+/*
+ * Users are switched back to UTC only if the UTC clock will stay usable for
+ * this long. That is more than LEAVE_BEFORE_NS, so that a clock near its expiry
+ * does not cause switching back and forth.
+ */
 #define RETURN_FOR_NS (8 * NS_PER_SEC)
-/* An old epoch that was shown for too long may be this far ahead of the next
- * epoch. */
+/*
+ * After a change of leader, the old leader's time may have been shown for too
+ * long. It may then be this far ahead of the new leader's time, without
+ * counting as a step back.
+ */
 #define HANDOVER_NS (500 * NS_PER_MS)
 
-/* Returns true if UTC keeps a bound for more than for_ns. New answers keep
- * extending a SYNCED clock, so only a bound that grows too wide ends it. */
+/*
+ * Returns true if the clock `utc` will stay usable for more than for_ns. New
+ * answers keep postponing the expiry of a SYNCED clock, so for such a clock
+ * only the growth of its error bound counts.
+ */
 static bool lasts(const struct timesync_clock *utc, int64_t raw_ns,
 		  int64_t for_ns)
 {
@@ -50,10 +65,16 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 	       timesync_has_bound(shifted, raw_ns);
 }
 
-/* Returns by how much to raise the disruption counter that is shown, which
- * never falls. `count` is the source clock's counter. UTC and the timeline
- * count separately. A follower's count includes the steps of a shift, so it
- * falls when the follower leaves that shift. */
+/*
+ * Returns by how much to raise the count of clock jumps (disruptions) that
+ * users see, which must never fall. `count` is the counter of the clock that is
+ * being shown. UTC and the cluster's own time count separately, so the result
+ * is 0 at a switch between them (same_source is false).
+ *
+ * On a host that only follows the nodes, `count` can fall. It includes the
+ * steps of the cluster's date correction (the shift), and loses them when the
+ * host stops using that correction. A fall counts as one jump.
+ */
 static uint32_t new_disruptions(struct fallback *f, uint32_t count,
 				bool same_source)
 {
@@ -73,16 +94,22 @@ static bool note_change(struct fallback *f)
 			     is_utc != (f->bounded_epoch == REFERENCE_EPOCH);
 
 	f->bounded_epoch = f->shown.epoch;
-	/* Sources that are SYNCED without UTC have not lost it: they no longer
-	 * have a reference configured. */
+	/*
+	 * f->lost means that UTC was configured but is gone. A clock that is
+	 * SYNCED without being UTC has not lost it: its sources have no
+	 * reference configured.
+	 */
 	f->lost = !is_utc && (f->lost || changed || f->sources_lost) &&
 		  f->shown.quality != TIMESYNC_SYNCED;
 	return changed;
 }
 
-/* Returns true if the clock is behind a time that it showed before. A follower
- * has no other sign that its sources have begun a new timeline. `counted` means
- * that the disruption counter rises anyway. */
+/*
+ * Returns true if the clock is behind a time that it showed before. A host that
+ * only follows the nodes has no other sign that they have restarted their time.
+ * `was` is the previous clock's reading at raw_ns. `counted` means that the
+ * counter of clock jumps rises anyway.
+ */
 static bool note_return(struct fallback *f, struct interval was, bool counted,
 			int64_t raw_ns)
 {
@@ -145,8 +172,10 @@ struct timesync_clock fallback_served(const struct fallback *f,
 
 	if (f->on)
 		cap_quality(&served);
-	/* Add both counters, so that a change between the clocks cannot hide a
-	 * break of the raw clock. */
+	/*
+	 * Add the jump counters of both clocks, so that a switch between the
+	 * clocks cannot hide a jump of the raw clock.
+	 */
 	if (utc != NULL)
 		served.disruptions = timeline->disruptions + utc->disruptions;
 	return served;

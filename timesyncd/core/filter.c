@@ -1,5 +1,8 @@
-/* A ring of exchanges: their intersection for the bound, a corridor for the
- * estimate. */
+/*
+ * Keeps the last time exchanges with one peer. The intersection of their
+ * intervals bounds the peer's clock offset, and a statistical fit (corridor.h)
+ * estimates it.
+ */
 #include "timesyncd/core/filter.h"
 
 #include <math.h>
@@ -12,13 +15,18 @@
  * likely change of that difference after it was measured. */
 #define UNKNOWN_SPREAD_PPB  50000.0
 #define MEASURED_SPREAD_PPB 1000.0
-/* The smoother is used only from this many points on. It has no prior, so its
- * first drifts are far off. */
+/*
+ * The estimator for symmetric noise (smoother.h) is used only once it has this
+ * many samples. It has no prior, so its first drifts are far off.
+ */
 #define SMOOTHED_POINTS_LEAST 32u
 
-/* Only the few exchanges that met no queue decide a wall of the corridor, so
- * the estimate needs more exchanges than the bound does. Beyond about 50,
- * further ones add little, and each costs time in every fit. */
+/*
+ * The number of exchanges that the estimator (corridor.h) keeps, if the ring
+ * for the error bound keeps `capacity`. The estimator needs more, because only
+ * the few exchanges without queueing delay decide its fit. Beyond about 50,
+ * further ones add little, and each costs time in every fit.
+ */
 #define POINTS_FOR(capacity) MIN(5 * (capacity) - 2, (capacity) + 38)
 
 _Static_assert(POINTS_FOR(FILTER_HISTORY_MAX) <= CORRIDOR_POINTS, "they fit");
@@ -68,7 +76,7 @@ void filter_expect_drift(struct filter *filter, double drift_ppb)
 	filter->tracker.on = false;
 }
 
-/* i = 0 is the newest. */
+/* Returns the i-th newest sample; i = 0 is the newest. */
 static const struct exchange_sample *sample_back(const struct filter *filter,
 						 uint32_t i)
 {
@@ -122,12 +130,19 @@ struct interval filter_interval_at(const struct filter *filter, int64_t raw_ns,
 	return all;
 }
 
-/* Passes a sample to the estimators. The corridor gets the value of each
- * direction, as of the middle of the exchange. */
+/*
+ * Passes a sample to the estimators of offset and drift. corridor_add() gets
+ * the one-way measurement of each direction, dated at the middle of the
+ * exchange.
+ */
 static void measure(struct filter *filter, const struct exchange_sample *sample)
 {
 	int64_t half_ns = sample->delay_ns / 2;
-	/* Exchanges of a burst can be compared only if the drift is known. */
+	/*
+	 * Exchanges within merge_ns are merged, and the fastest packets stay.
+	 * They can be compared only if the drift is roughly known, so merging
+	 * is off until then.
+	 */
 	int64_t merge_ns =
 		filter->corridor.drift_sigma_ppb > 2 * UNKNOWN_SPREAD_PPB
 			? 1
@@ -143,9 +158,11 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 			     sample->offset_ns);
 }
 
-/* Merges a sample into the last one of the same burst. Both intervals are
- * proven, so their intersection is too. The exchange with the smaller delay
- * gives the estimate. */
+/*
+ * Merges a sample into the last one of the same burst of requests. Both
+ * intervals contain the true offset, so their intersection does too. The
+ * exchange with the smaller delay gives the estimate.
+ */
 static void merge(struct exchange_sample *last,
 		  const struct exchange_sample *sample, struct rate_range rate)
 {
@@ -200,9 +217,12 @@ static void gauge_rate(struct filter *filter,
 		filter_keep_newest(filter);
 }
 
-/* The corridor's prior assumes an ordinary crystal. If the proven rate excludes
- * the corridor's drift, the corridor starts again from that rate. Otherwise a
- * prior that is only a guess is widened to reach the proven rate. */
+/*
+ * Makes the estimator (the corridor) agree with `mean`, the proven range of the
+ * peer's rate. The estimator's prior assumes an ordinary crystal. If that prior
+ * is only a guess, it is widened to reach the proven range. If the range
+ * excludes the estimated drift, the estimator starts again from the range.
+ */
 static void correct_prior(struct filter *filter, int64_t rho_ppb)
 {
 	struct rate_range mean = filter_mean_rate(filter);

@@ -1,4 +1,8 @@
-/* Grading candidates, choosing sources among them, and adopting their epoch. */
+/*
+ * Chooses the time sources of a follower, a host that keeps cluster time but is
+ * no node. It grades the possible sources (candidates), picks the best, and
+ * adopts the time scale (epoch) that most of them use.
+ */
 #include "timesyncd/core/follower.h"
 
 #include <string.h>
@@ -8,13 +12,18 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* A source is dropped only after it has been bad for this time. An election or
- * a restart in a higher tier is over by then. */
+/*
+ * A time source is dropped only after it has been bad for this long. An
+ * election, or a restart of a host that the source itself follows, is over by
+ * then.
+ */
 #define GRACE_NS (2 * NS_PER_SEC)
 #define SHUN_NS	 (60 * NS_PER_SEC)
-/* An earlier epoch is adopted only after the sources have stated it for this
- * time. Stale relays notice their state sooner, but a recreated cluster keeps
- * its lower epoch. */
+/*
+ * A lower epoch number than ours is adopted only after the sources have stated
+ * it for this long. A source that merely lags notices that sooner. But a
+ * cluster that was created anew keeps its lower number.
+ */
 #define BEHIND_NS	 (10 * NS_PER_SEC)
 #define SOURCE_MISSES	 3
 #define FIRST_PROBES	 3
@@ -97,14 +106,19 @@ bool follower_heard(struct follower *f, uint32_t id,
 	if (c == NULL)
 		return false;
 	c->offer = *offer;
-	/* The configuration says who is a node. A relay cannot claim a node's
-	 * tier. */
+	/*
+	 * A source's tier is its number of hops from the nodes, plus one. Our
+	 * configuration says who is a node (tag 0). So a relay, which only
+	 * passes time on, cannot claim a node's tier.
+	 */
 	if (c->tag == 0)
 		c->offer.tier = FOLLOWER_NODE_TIER;
 	else if (offer->tier == FOLLOWER_NODE_TIER)
 		c->offer.tier++;
-	/* Queues only add delay, so a slower answer has only a quarter of the
-	 * weight. */
+	/*
+	 * Track the round trip. Queues only add delay, so a faster answer is
+	 * taken at once, and a slower one has only a quarter of the weight.
+	 */
 	if (c->heard == 0 || rtt_ns < c->rtt_ns)
 		c->rtt_ns = rtt_ns;
 	else
@@ -152,7 +166,11 @@ static enum follower_grade grade_now(const struct follower *f,
 	if (c->heard == 0 || raw_ns < c->shunned_until_ns ||
 	    is_below_us(f, offer))
 		return FOLLOWER_USELESS;
-	/* Relays without a source would only follow one another. */
+	/*
+	 * A relay (a host that passes time on) does not choose another relay
+	 * that has no source (tier 0). Such relays would only follow one
+	 * another.
+	 */
 	if (offer->tier == 0 && f->config.tag != 0 && !c->chosen)
 		return FOLLOWER_USELESS;
 	if (offer->quality != TIMESYNC_SYNCED &&
@@ -164,7 +182,10 @@ static enum follower_grade grade_now(const struct follower *f,
 						 : FOLLOWER_HOLDOVER;
 }
 
-/* True once `holds` has been true for limit_ns without a break. */
+/*
+ * Returns true once `holds` has been true for limit_ns without a break.
+ * *since_ns keeps the raw time at which it became true.
+ */
 static bool has_lasted(int64_t *since_ns, bool holds, int64_t limit_ns,
 		       int64_t raw_ns)
 {
@@ -175,8 +196,11 @@ static bool has_lasted(int64_t *since_ns, bool holds, int64_t limit_ns,
 	return holds && raw_ns - *since_ns >= limit_ns;
 }
 
-/* Returns true if the source contradicts our clock. A source in a later epoch
- * is wrong only while the other sources keep us SYNCED in our epoch. */
+/*
+ * Returns true if the source contradicts our clock. A source may be in a later
+ * epoch, that is, follow a newer leader. It then counts as wrong only while the
+ * other sources keep us SYNCED in our epoch.
+ */
 static bool is_wrong(const struct timesync *t, const struct peer *peer,
 		     int64_t raw_ns)
 {
@@ -204,9 +228,12 @@ static void regrade(struct follower *f, struct follower_candidate *c,
 		c->grade = grade;
 }
 
-/* A leaf prefers relays, and a relay prefers nodes. Candidates of the other
- * ("second") kind are considered only while none of the preferred kind gives
- * time. */
+/*
+ * Decides whether sources of the less preferred ("second") kind are considered.
+ * That is so only while no source of the preferred kind gives time. A relay,
+ * which passes time on to other hosts, prefers nodes. Any other follower
+ * prefers relays.
+ */
 static void weigh_kinds(struct follower *f, int64_t raw_ns)
 {
 	bool listed = false, works = false;
@@ -233,7 +260,12 @@ static void weigh_kinds(struct follower *f, int64_t raw_ns)
 
 /* -- the choice ------------------------------------------------------------ */
 
-/* Steps 1 and 2 of the order in follower.h; less is better. */
+/*
+ * Returns the main sort key for a possible source; less is better. Sources that
+ * have a working source themselves come first. Then a relay (config.tag != 0)
+ * prefers fewer hops from the nodes, and any other follower prefers relays to
+ * nodes.
+ */
 static uint32_t group_of(const struct follower *f,
 			 const struct follower_candidate *c)
 {
@@ -259,7 +291,11 @@ static int64_t cost_ns(const struct follower_candidate *c)
 	return c->chosen ? ns - ns / 8 - EQUAL_NS : ns;
 }
 
-/* Step 3 of the order in follower.h, and the site; more is better. */
+/*
+ * Returns the second sort key for a possible source; more is better. Being
+ * SYNCED counts most, then being the node whose raw clock defines the time, and
+ * then being in our site.
+ */
 static uint32_t merit_of(const struct follower *f, const struct timesync *t,
 			 const struct follower_candidate *c)
 {
@@ -321,8 +357,11 @@ static void rank(struct follower *f, const struct timesync *t,
 		choice->count--;
 }
 
-/* Returns true if the first choice must wait for more answers. The first
- * candidate that answers must not decide alone, because it may lie. */
+/*
+ * Returns true if this host has no source yet, and must wait for more answers
+ * before it chooses. The first candidate that answers must not decide alone,
+ * because it may lie.
+ */
 static bool is_premature(const struct follower *f, const struct choice *choice,
 			 uint32_t places)
 {
@@ -335,8 +374,11 @@ static bool is_premature(const struct follower *f, const struct choice *choice,
 	return false;
 }
 
-/* Probes all candidates that answer, at once. It is called after a source was
- * lost, because their offers may be a minute old. */
+/*
+ * Makes a test request (a probe) due at once for each candidate that answers.
+ * It is called after a source was lost, because what we know of the others may
+ * be a minute old.
+ */
 static void probe_all(struct follower *f, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < f->count; i++) {
@@ -365,7 +407,10 @@ static bool tell_core(const struct follower *f, struct timesync *t)
 		if (f->candidates[i].chosen)
 			config.peers[config.peer_count++] = f->candidates[i].id;
 	timesync_configure(t, &config);
-	/* Make the core judge again at its next step, by the new list. */
+	/*
+	 * Make the core redo its source selection at its next step, with the
+	 * new peers.
+	 */
 	t->refresh_ns = t->clock.asof_ns;
 	return true;
 }
@@ -419,9 +464,12 @@ static struct tally count_like(const struct follower *f,
 	return tally;
 }
 
-/* Puts the epoch of most sources into *event, and returns the tally for that
- * epoch. The carrier is set only if most sources are nodes that name the same
- * carrier. Without a majority, *event stays unchanged. */
+/*
+ * Finds the epoch (the numbered time scale) that most sources use, puts it into
+ * *event, and returns the counts of sources for it. The event's leader is set
+ * only if most sources are nodes that name the same leader. Without a majority,
+ * *event stays unchanged.
+ */
 static struct tally find_majority(const struct follower *f,
 				  const struct timesync *t, int64_t raw_ns,
 				  struct timesync_event *event)
@@ -455,7 +503,11 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	*event = (struct timesync_event){.type = TIMESYNC_EV_EPOCH};
 	tally = find_majority(f, t, raw_ns, event);
 	earlier = tally.stating > 0 && event->epoch.epoch < t->epoch.number;
-	/* Sources that have fallen back from UTC are never SYNCED. */
+	/*
+	 * A lower epoch normally needs SYNCED sources. But sources that have
+	 * lost UTC and use the cluster's own time are never SYNCED. So when we
+	 * leave UTC, all sources in that epoch count.
+	 */
 	if (t->epoch.number == REFERENCE_EPOCH)
 		tally.synced = tally.stating;
 	settled = has_lasted(&f->behind_since_ns,
@@ -464,9 +516,11 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	if (tally.stating == 0 ||
 	    (earlier && !settled && t->clock.quality != TIMESYNC_UNSYNCED))
 		return false;
-	/* A cluster that was recreated, or has changed its reference, has a
-	 * lower epoch. The core accepts only higher epochs, so reset its
-	 * number. */
+	/*
+	 * A cluster that was created anew, or has changed its reference, has a
+	 * lower epoch number than we do. The clock core accepts only higher
+	 * numbers, so reset ours.
+	 */
 	if (earlier)
 		t->epoch.number = 0;
 	return event->epoch.epoch != t->epoch.number ||

@@ -1,4 +1,7 @@
-/* Resets the parts of the core that hold measurements. */
+/*
+ * Drops the clock core's measurements when they have proved wrong, as after a
+ * jump of our raw clock.
+ */
 #include "timesyncd/core/forget.h"
 
 #include "timesyncd/core/state.h"

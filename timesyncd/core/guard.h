@@ -30,8 +30,11 @@
 
 #include "common/units.h"
 
-/* The length of one window of round trips, in time and in exchanges. A path
- * that is slow for a whole window becomes the normal path. */
+/*
+ * A path's shortest round trip is tracked in consecutive windows. A window ends
+ * once it has reached both this time and this number of exchanges. If a path is
+ * slow for a whole window, that delay counts as normal.
+ */
 #define GUARD_WINDOW_NS	   (300 * NS_PER_SEC)
 #define GUARD_WINDOW_COUNT 16u
 
@@ -62,7 +65,10 @@ bool guard_path_allows(const struct guard_path *path, int64_t delay_ns);
 bool guard_path_admits(struct guard_path *path, int64_t delay_ns,
 		       int64_t raw_ns);
 
-/* An older round trip of TCP says nothing about the present path. */
+/*
+ * A round trip that TCP measured is ignored after this time, because the
+ * network path may have changed.
+ */
 #define GUARD_TCP_AGE_MAX_NS (60 * NS_PER_SEC)
 
 /* Returns how wrong an estimate from exchanges with the round trip delay_ns may
@@ -71,28 +77,43 @@ bool guard_path_admits(struct guard_path *path, int64_t delay_ns,
  * is unknown. */
 int64_t guard_doubt_ns(int64_t delay_ns, int64_t tcp_rtt_ns);
 
-/* A doubt begins after this many slow exchanges in a row, and ends after as
- * many normal ones. A single slow packet means nothing. */
+/*
+ * A path comes under suspicion of a delay attack ("doubt") after this many
+ * exchanges in a row that are far slower than TCP. The doubt ends after as many
+ * normal ones. A single slow packet means nothing.
+ */
 #define GUARD_DOUBT_COUNT 4u
 
-/* Whether a path is in doubt. All zero means that it is not. */
+/*
+ * `on` is true while time packets on a path are suspiciously slower than TCP. A
+ * zeroed struct means no suspicion.
+ */
 struct guard_doubt {
 	bool on;
 	/* The number of exchanges in a row that contradict `on`. */
 	uint32_t otherwise;
 };
 
-/* Call after each exchange. Returns true if the doubt begins or ends with this
- * exchange. */
+/*
+ * Compares an exchange's round trip with TCP's; call it after each exchange.
+ * Returns true if doubt->on, the suspicion of a delay attack, changes with this
+ * exchange.
+ */
 bool guard_doubt_watch(struct guard_doubt *doubt, int64_t delay_ns,
 		       int64_t tcp_rtt_ns);
 
-/* A slot is five minutes. There is one slot more than an hour has, so the slots
- * always cover the whole last hour. */
+/*
+ * The clock corrections of the last hour are summed in slots of five minutes.
+ * There is one slot more than an hour has, so the slots always cover the whole
+ * last hour.
+ */
 #define GUARD_SLOT_NS (300 * NS_PER_SEC)
 #define GUARD_SLOTS   13u
 
-/* The slews of the last hour. All zero if nothing was slewed. */
+/*
+ * By how much the clock was slewed in each slot of the last hour. All zero if
+ * nothing was slewed.
+ */
 struct guard_budget {
 	int64_t spent_ns[GUARD_SLOTS];
 	/* The number of the newest slot: raw time / GUARD_SLOT_NS. */

@@ -1,4 +1,7 @@
-/* Follows the worth of the host's clock, and advances the saved date. */
+/*
+ * Tracks how far this host's wall clock can be trusted to tell the date, and
+ * advances the date that is saved for the next boot.
+ */
 #include "timesyncd/core/hostdate.h"
 
 #include <stdlib.h>
@@ -33,8 +36,11 @@ void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
 	(void)hostdate_look(date, now);
 }
 
-/* The new time also replaces the saved date, because a wrong saved date may be
- * why the clock was set. */
+/*
+ * Records that somebody else has set the wall clock. The new time also replaces
+ * the date that is saved for the next boot, because a wrong saved date may be
+ * why the clock was set.
+ */
 static void note_setting(struct hostdate_record *r, struct hostdate_now now)
 {
 	r->worth = EVIDENCE_SET;
@@ -55,8 +61,11 @@ int64_t hostdate_look(struct hostdate *date, struct hostdate_now now)
 	if (was_set)
 		note_setting(r, now);
 	date->follows &= !was_set;
-	/* Vote by the wall clock again when the steering has nothing to follow.
-	 * The wall clock counts a suspend, but the raw clock does not. */
+	/*
+	 * This daemon has stopped correcting the wall clock, so the host's vote
+	 * on the date is the wall clock again, not raw time plus an offset. The
+	 * wall clock counts a suspend, but the raw clock does not.
+	 */
 	if (!date->follows && r->worth == EVIDENCE_STEERED)
 		r->vote_offset_ns = 0;
 	if (date->follows && r->vote_offset_ns == 0)
@@ -91,8 +100,10 @@ int64_t hostdate_raise_ns(const struct hostdate *date)
 	const struct hostdate_record *r = &date->record;
 	const int64_t behind_ns = r->saved_ns - date->last.wall_ns;
 
-	/* A battery clock counts whole seconds, so a smaller difference means
-	 * nothing. */
+	/*
+	 * Ignore a lag of up to EVIDENCE_SAME_NS, because the hardware clock
+	 * counts only whole seconds.
+	 */
 	return r->worth <= EVIDENCE_BOOTED && r->vote_offset_ns == 0 &&
 			       behind_ns > EVIDENCE_SAME_NS
 		       ? behind_ns

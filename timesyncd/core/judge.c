@@ -1,5 +1,7 @@
-/* Turns the peers' claims into a verdict, and the verdict into the published
- * clock. */
+/*
+ * Selects the peers whose times agree, and publishes the clock that results
+ * from them.
+ */
 #include "timesyncd/core/judge.h"
 
 #include <inttypes.h>
@@ -14,11 +16,17 @@
 #include "timesyncd/core/select.h"
 #include "timesyncd/core/vote.h"
 
-/* The page is rewritten this often while the line catches up, because the bound
- * then grows as fast as the line moves. */
+/*
+ * The shared clock page is rewritten this often while a fast slew corrects a
+ * large error. The published error bound then grows as fast as the slew moves
+ * the clock.
+ */
 #define CATCH_UP_REFRESH_NS (100 * NS_PER_MS)
-/* A source that states this much error counts as far: it would leave too little
- * of BOUND_USABLE_NS. */
+/*
+ * A source counts as distant if its stated error plus its path's delay reaches
+ * this. It would leave too little of BOUND_USABLE_NS, the limit for a usable
+ * error bound, so that limit is raised.
+ */
 #define FAR_LEAST_NS (750 * NS_PER_MS)
 
 static int leader_index(const struct timesync *t, int64_t raw_ns)
@@ -103,8 +111,10 @@ static void name_voices(struct timesync *t, int64_t raw_ns,
 		bool agrees = (agreeing_mask >> i & 1) != 0;
 		bool lies = voices[i].heard && !agrees;
 
-		/* A node whose own clock broke cannot tell which peers are
-		 * wrong. */
+		/*
+		 * Log a new falseticker, unless our own raw clock has jumped:
+		 * we then cannot tell which peers are wrong.
+		 */
 		if (lies && !t->disrupted && state_is_news(t, raw_ns, peer) &&
 		    peer->why != falseticker)
 			story(&t->config.story,
@@ -144,8 +154,11 @@ static void name_denied(struct timesync *t, int denied)
 		t->peers[denied].why = contradicted;
 }
 
-/* A reference has a least gap between requests. Wait long enough for its
- * answers, because silence during that gap says nothing about the reference. */
+/*
+ * An external reference may be asked only at a certain minimum interval. Extend
+ * patience_ns, the time for which its last answer counts, well beyond that
+ * interval. Silence between two requests says nothing about the reference.
+ */
 static void allow_for_gaps(struct timesync *t)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -168,8 +181,11 @@ static const char *why_not_synced(const struct timesync *t, const char *few)
 		       : few;
 }
 
-/* Returns the part of the bound that is due to far sources of UTC and their
- * paths; 0 if no source is far. */
+/*
+ * Returns the part of our error bound that is due to distant sources of UTC and
+ * their network paths; 0 if no source is distant. The limit for a usable bound
+ * is raised by this much.
+ */
 static int64_t far_ns(const struct timesync *t)
 {
 	bool by_references = state_keeps_utc(t) && t->utc.relay == 0;
@@ -268,9 +284,11 @@ static void follow(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-/* Judges while this node carries the timeline. The other nodes' claims only
- * show whether they follow it. If a majority contradicts our timeline, our own
- * clock has jumped. */
+/*
+ * Publishes the clock while this node's raw clock defines the cluster's time.
+ * The other nodes' answers only show whether they agree with it. If a majority
+ * contradicts our time, our own clock has jumped.
+ */
 static void carry(struct timesync *t, int64_t raw_ns)
 {
 	struct select_voice self, voices[TIMESYNC_PEERS_MAX];

@@ -1,4 +1,7 @@
-/* The kernel's status and errors, as the common time daemons set them. */
+/*
+ * Derives the system clock's error from the status, maxerror and esterror that
+ * common time daemons set in the kernel.
+ */
 #include "timesyncd/core/kernelclock.h"
 
 #include <stdlib.h>
@@ -6,16 +9,22 @@
 /* Each second the kernel adds this to maxerror. */
 #define GROWTH_US 500
 
-/* systemd-timesyncd sets maxerror and esterror to 0 whatever its error is. */
+/*
+ * Returns true if the time daemon has stated no error. systemd-timesyncd sets
+ * maxerror and esterror to 0 whatever its error is, and the kernel then raises
+ * maxerror by GROWTH_US each second.
+ */
 static bool states_no_error(const struct timex *kernel)
 {
 	return kernel->esterror == 0 && kernel->maxerror % GROWTH_US == 0;
 }
 
-/* Returns true if STA_UNSYNC can be ignored, as with chronyd without rtcsync.
- * That is so only if the kernel's loop is off and TIME_ERROR has no other
- * cause. ntpd uses that loop, and sets a small maxerror before it has the
- * time. */
+/*
+ * Returns true if the clock is synchronised although STA_UNSYNC is set, as
+ * under chronyd without its directive rtcsync. That is assumed only if the
+ * kernel's PLL and FLL are off, and TIME_ERROR has no other cause. ntpd uses
+ * those loops, and sets a small maxerror before it has the time.
+ */
 static bool lacks_only_rtcsync(const struct timex *kernel)
 {
 	const int others =
@@ -40,7 +49,10 @@ static const char *fault_of(int state, const struct timex *kernel)
 	return NULL;
 }
 
-/* TIME_ERROR hides the state of a leap second, but the flags show it. */
+/*
+ * Returns the pending leap second. If adjtimex(2) returns TIME_ERROR, `state`
+ * does not show it, but the flags in `status` do.
+ */
 static enum timesync_leap leap_of(int state, int status)
 {
 	if (state == TIME_INS || state == TIME_OOP ||

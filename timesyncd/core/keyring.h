@@ -24,8 +24,11 @@
 
 struct keyring_keys {
 	struct nts_session session;
-	/* The certificate's dates were not checked, so the server's time must
-	 * lie between not_before_s and not_after_s. */
+	/*
+	 * True if the certificate's validity period was not checked when the
+	 * keys were fetched. The time in the server's answers must then lie
+	 * between not_before_s and not_after_s.
+	 */
 	bool undated;
 	int64_t not_before_s, not_after_s;
 };
@@ -36,23 +39,38 @@ struct keyring {
 	/* When the keys were fetched. All instants here are raw times. */
 	int64_t fetched_ns;
 	bool fetching;
-	/* The number of fetches since new keys last worked. */
+	/*
+	 * The number of attempts to fetch keys since newly fetched keys last
+	 * got an authentic answer.
+	 */
 	uint32_t attempts;
 	int64_t attempted_ns, pause_ns;
 	bool fresh; /* the keys have not been seen to work yet */
-	/* A NAK has arrived since the last authentic answer. */
+	/*
+	 * True if the server has rejected our cookie (an NTS NAK) since the
+	 * last authentic answer.
+	 */
 	bool nak;
-	/* After that NAK, an exchange has ended without an authentic answer. */
+	/*
+	 * True if, after such a NAK, an exchange has ended without an authentic
+	 * answer.
+	 */
 	bool refused;
 	/* Static text about the fault of the last answer; NULL if it had
 	 * none. */
 	const char *fault;
 };
 
-/* Returns true if the keys can no longer get an answer. */
+/*
+ * Returns true if the keys are useless: the server has refused them, or no
+ * cookie is left.
+ */
 bool keyring_is_spent(const struct keyring *ring);
 
-/* When the next fetch is due; INT64_MAX while one is under way. */
+/*
+ * Returns the raw time at which new keys must be fetched; INT64_MAX while a
+ * fetch is under way.
+ */
 int64_t keyring_due_ns(const struct keyring *ring);
 
 /* If this returns true, begin a fetch now, and report its end with
@@ -69,7 +87,10 @@ bool keyring_accepts(struct keyring *ring, const struct nts_cipher *cipher,
 /* Call when an exchange has ended without a usable answer. */
 void keyring_missed(struct keyring *ring);
 
-/* Drop the keys, but keep the pause. */
+/*
+ * Drops the keys, but keeps the pause before the next attempt to fetch new
+ * ones.
+ */
 void keyring_forget(struct keyring *ring);
 
 #endif

@@ -1,4 +1,8 @@
-/* Routes events to the two instances, and merges their requests. */
+/*
+ * A node with an external reference runs two instances of the clock core: one
+ * for the cluster's internal time (the timeline), and one for UTC. This file
+ * routes events to them, and merges their requests.
+ */
 #include "timesyncd/core/layers.h"
 
 #include <string.h>
@@ -11,8 +15,11 @@ static void tell_of_timeline(void *ctx, const char *text)
 {
 	const struct layers *layers = ctx;
 
-	/* In the log, "clock" means the clock that users read, which is UTC
-	 * here. */
+	/*
+	 * This log line is about the cluster's internal time, so call that
+	 * "timeline". In the log, "clock" means the clock that users read,
+	 * which is UTC here.
+	 */
 	if (strncmp(text, "clock ", 6) == 0)
 		story(&layers->story, "timeline %s", text + 6);
 	else
@@ -73,8 +80,11 @@ void layers_configure(struct layers *layers,
 
 /* -- events ---------------------------------------------------------------- */
 
-/* Returns `clock` without its time. The exchange then still measures the node's
- * raw clock, but makes no claim about the epoch. */
+/*
+ * Returns a copy of a peer's `clock` that states no time. An exchange with that
+ * copy still measures the peer's raw clock, but says nothing about the
+ * cluster's time or UTC.
+ */
 static struct timesync_clock without_claim(const struct timesync_clock *clock)
 {
 	return (struct timesync_clock){
@@ -97,8 +107,11 @@ static void split_clocks(const struct timesync_clock *server_utc,
 		*utc = without_claim(utc);
 }
 
-/* Adapts two copies of one event to the two instances. An instance that the
- * event does not concern gets a TICK instead, which renews its deadline. */
+/*
+ * Adapts two copies of one event: one for the core that keeps the cluster's
+ * internal time (`timeline`), and one for the core that keeps UTC. A core that
+ * the event does not concern gets a TICK instead, which renews its deadline.
+ */
 static void route(const struct timesync_clock *server_utc,
 		  struct timesync_event *timeline, struct timesync_event *utc)
 {
@@ -134,8 +147,11 @@ static void route(const struct timesync_clock *server_utc,
 
 /* -- requests -------------------------------------------------------------- */
 
-/* Makes `t` wait for an answer that the other instance has asked for. Returns
- * false if `t` already has a request to that peer under way. */
+/*
+ * Makes the clock core `t` also wait for the answer to a request that the other
+ * core sends to peer `id`. Returns false if `t` already has a request to that
+ * peer under way.
+ */
 static bool await_too(struct timesync *t, uint32_t id, int64_t raw_ns)
 {
 	struct peer *peer = state_peer(t, id);
@@ -164,7 +180,7 @@ void layers_step_second(struct timesync *first, struct timesync *second,
 	effects->deadline_ns = MIN(effects->deadline_ns, own.deadline_ns);
 }
 
-/* -- foreign time ---------------------------------------------------------- */
+/* -- time from another cluster that has no UTC ----------------------------- */
 
 static struct timesync_event refusal_of(const struct timesync_event *reply)
 {
@@ -176,8 +192,11 @@ static struct timesync_event refusal_of(const struct timesync_event *reply)
 	};
 }
 
-/* Steps the instance for foreign time. It has the settings of the instance for
- * UTC, and gets the answers to that instance's requests. */
+/*
+ * Steps layers->foreign, the clock core that follows servers which give another
+ * cluster's own time instead of UTC. It has the settings of the core for UTC,
+ * and gets the answers to that core's requests.
+ */
 static void step_foreign(struct layers *layers, struct timesync_event event)
 {
 	const bool is_reply = event.type == TIMESYNC_EV_REPLY;

@@ -1,15 +1,16 @@
-/* A thread on a mount with a lease. It calls stat(2) on paths of two steps, and
- * now and then changes what it has found.
+/*
+ * A simulated thread on a mount with -o lease. It calls stat(2) on paths with
+ * two components, and now and then changes what it has found.
  *
- * The invariant `stale-look`: the name and the attributes that a call gives
- * were right at some moment during that call.
+ * It checks the invariant `stale-look`: the name and the attributes that a call
+ * gives were right at some instant during that call.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_LEASE_PROGRAM_H
 #define RAFTFS_TESTS_SIM_CLIENT_LEASE_PROGRAM_H
 
 #include "tests/sim/client/lease_mount.h"
 
-/* The caller sets the first group of fields and zeroes the rest. */
+/* The caller sets the fields up to change_chance, and zeroes the rest. */
 struct lease_program {
 	struct lease_mount *mount;
 	int32_t thread;

@@ -59,14 +59,20 @@ struct lock_claim {
 	/* True if another program has had a conflicting lock since the
 	 * grant. */
 	bool is_taken[LOCK_BYTES];
-	/* The serial number of the grant of an exclusive lock; otherwise 0. */
+	/*
+	 * For each byte with an exclusive lock, the serial number of that
+	 * grant; otherwise 0.
+	 */
 	uint64_t grant[LOCK_BYTES];
 };
 
 struct lock_change {
 	uint32_t file;
 	uint32_t byte;
-	/* The grant of the lock under which it was made; 0 without a lock. */
+	/*
+	 * The serial number of the lock grant under which this change was made;
+	 * 0 if it was made without a lock.
+	 */
 	uint64_t grant;
 	bool appends;
 	bool reported;
@@ -91,50 +97,66 @@ struct lock_checks {
 	uint32_t session_count;
 };
 
-/* The program has got this lock, in this session. */
+/* Records that the program with this claim was granted `lock` in `session`. */
 void lock_checks_granted(struct lock_checks *checks, struct lock_claim *claim,
 			 const struct lock *lock, uint64_t session);
 
-/* Call it before the program asks for this lock. A shared lock replaces
- * exclusive ones. may_yield is true if the request may release the program's
- * present locks. */
+/*
+ * Call it before the program asks for `lock`. A request for a shared lock gives
+ * up the program's exclusive locks on those bytes. may_yield is true if the
+ * request may release the program's present locks.
+ */
 void lock_checks_asks(struct lock_checks *checks, struct lock_claim *claim,
 		      const struct lock *lock, bool may_yield);
 
 /* Call it before the program releases all its locks, and when it is killed. */
 void lock_checks_dropped(struct lock_checks *checks, struct lock_claim *claim);
 
-/* Returns the version of another program's claim that conflicts with this lock
- * now, or 0. */
+/*
+ * If another program now holds a lock that conflicts with `lock`, returns the
+ * `version` of that program's claim; otherwise 0.
+ */
 uint64_t lock_checks_in_way(const struct lock_checks *checks,
 			    const struct lock_claim *claim,
 			    const struct lock *lock);
 
-/* Check `lock kept`, right after a crash of the program's mount. */
+/*
+ * Checks that a mount still has the program's locks and their session, right
+ * after the mount has crashed (the invariant `lock kept`).
+ */
 void lock_checks_survived(const struct lock_checks *checks,
 			  const struct lock_claim *claim);
 
-/* The mount has asked for the locks of this file in its next session.
- * has_stray_heir is true if a crashed process of the mount has asked before, in
- * another session. */
+/*
+ * Call it when the mount has asked to get this file's locks back in a new
+ * session. has_stray_heir is true if a crashed process of the mount has asked
+ * for them before, in another session.
+ */
 void lock_checks_reclaimed(struct lock_checks *checks,
 			   const struct library *library, uint32_t file,
 			   const struct lockcall *call, bool has_stray_heir);
 
-/* Check `two holders` and `taken-lock`. */
+/*
+ * Checks that no two programs believe that they hold conflicting locks (`two
+ * holders`). Also checks that no program relies again on a lock that another
+ * has had meanwhile (`taken-lock`).
+ */
 void lock_checks_holders(const struct lock_checks *checks);
 
 /* Record a new change, and return its number. */
 uint32_t lock_checks_change(struct lock_checks *checks,
 			    const struct lock_change *change);
 
-/* Returns a call that appends `count` numbers of changes. `numbers` must stay
- * valid until the call ends. */
+/*
+ * Returns a call that appends `count` change numbers to a test file, so that
+ * the file shows which changes took effect. `numbers` must stay valid until the
+ * call ends.
+ */
 struct call *lock_checks_append(const struct lock_checks *checks,
 				struct library *library, uint32_t *numbers,
 				size_t count);
 
-/* The call of this change has ended. */
+/* Records the outcome of the change with this number, whose call has ended. */
 void lock_checks_reported(struct lock_checks *checks, uint32_t number,
 			  const struct call *call);
 
@@ -148,13 +170,18 @@ void lock_checks_opened(struct lock_checks *checks, uint64_t session);
 uint64_t lock_checks_ended_session(const struct lock_checks *checks,
 				   const struct library *library);
 
-/* Check `left behind`. Call it when the process has no lock, request or doubt
- * on this file. */
+/*
+ * Checks that the process's session has nothing left on this file in the
+ * cluster (`left behind`). Call it when the process has no lock on the file, no
+ * lock request, and no request with an unknown outcome.
+ */
 void lock_checks_forgotten(const struct lock_checks *checks,
 			   const struct library *library, uint32_t file);
 
-/* Call it when all processes have ended, longer ago than the session
- * timeout. */
+/*
+ * Checks that no lock and no session is left. Call it when all processes have
+ * ended, longer ago than the session timeout.
+ */
 void lock_checks_finish(const struct lock_checks *checks);
 
 #endif

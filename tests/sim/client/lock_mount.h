@@ -1,12 +1,14 @@
-/* The locks of a simulated mount: client/mount/core/lockfile.h and recall.h on
- * a library. This is the counterpart of client/mount/lock/locks.c.
+/*
+ * The file locks of a simulated mount. It runs client/mount/core/lockfile.h and
+ * recall.h on a simulated client library, as client/mount/lock/locks.c does on
+ * the real one.
  *
- * Programs write through mappings: their changes wait here, as dirty pages do
- * in the kernel, until the core asks for them to be written.
+ * Programs write through memory mappings. Their changes wait here, as dirty
+ * pages do in the kernel, until the lock code asks for them to be written.
  *
  * The mount gets its locks back in each new session, as
- * client/mount/ops/next_session.c does. A mount with -o commit also has unsent
- * changes of LOCK_GUARDED_FILE.
+ * client/mount/ops/next_session.c does. A mount with -o commit also has changes
+ * of LOCK_GUARDED_FILE that it has accepted but not sent.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_LOCK_MOUNT_H
 #define RAFTFS_TESTS_SIM_CLIENT_LOCK_MOUNT_H
@@ -17,7 +19,10 @@
 struct lock_mount;
 
 struct lock_mount_request {
-	/* This must be first, because the core's lists link these. */
+	/*
+	 * This must be the first field, because lockfile.h puts `base` into its
+	 * lists.
+	 */
 	struct lockfile_request base;
 	uint32_t file;
 	/* Called once, with the session of the file's locks. `request` is NULL
@@ -40,36 +45,57 @@ struct lock_mount_events {
 	void (*stopped)(void *ctx);
 };
 
-/* Never NULL. The library must keep its session and its files. Some mounts
- * crash now and then, and some of the others have -o commit. */
+/*
+ * Never returns NULL. `library` must have the options keeps_session and
+ * keeps_files. Some mounts crash now and then, and some of the others have -o
+ * commit.
+ */
 struct lock_mount *lock_mount_new(struct lock_checks *checks,
 				  struct library *library,
 				  const struct lock_mount_events *events,
 				  void *ctx);
 
-/* Makes a copy, which it returns for lock_mount_signal(). */
+/*
+ * Submits a copy of the lock request `asked`. Returns the copy, which
+ * lock_mount_signal() can interrupt.
+ */
 struct lock_mount_request *
 lock_mount_ask(struct lock_mount *mount,
 	       const struct lock_mount_request *asked);
 
-/* Only for a request that blocks and has no answer yet. */
+/*
+ * Interrupts a lock request, as a signal does. The request must be one that
+ * blocks, and must have no answer yet.
+ */
 void lock_mount_signal(struct lock_mount *mount,
 		       struct lock_mount_request *request);
 
-/* Make this change in a mapping. */
+/*
+ * Makes the change with this number in a memory mapping, where it waits like a
+ * dirty page.
+ */
 void lock_mount_write(struct lock_mount *mount, uint32_t change);
 bool lock_mount_has_dirty(const struct lock_mount *mount, uint32_t file);
 
-/* Accept this change of LOCK_GUARDED_FILE, and send it later. Returns false if
- * the caller must send it instead. */
+/*
+ * Accepts a change of LOCK_GUARDED_FILE, and sends it later, as -o commit does.
+ * `fence` is the session of the lock that the change relies on. Returns false
+ * if the caller must send the change instead.
+ */
 bool lock_mount_defer(struct lock_mount *mount, uint32_t change,
 		      uint64_t fence);
 bool lock_mount_has_unsent(const struct lock_mount *mount);
 
-/* For the library's before_session(). */
+/*
+ * Asks for the mount's locks back in a new session. Call it from the library's
+ * callback before_session().
+ */
 void lock_mount_reclaim(struct lock_mount *mount);
 
-/* A call has failed because a lock is lost. Check `needless-loss`. */
+/*
+ * Call it when a call has failed because the mount has lost a lock. Checks that
+ * the loss had a cause (the invariant `needless-loss`).
+ */
 void lock_mount_fenced(const struct lock_mount *mount);
 
 /* Returns true if the mount keeps any state about the file. */

@@ -1,7 +1,11 @@
-/* Three nodes with relays and leaves below them, in three sites. Each host runs
- * the product's clock core, and each follower also core/follower.h with the
- * whole list of nodes and relays. A follower learns round trips only from its
- * own packets.
+/*
+ * Simulates the distribution of time to many hosts in three sites. Three nodes
+ * define the time. The other hosts are followers: relays, which pass the time
+ * on, and leaves, which do not.
+ *
+ * Each host runs the product's clock core. Each follower also runs
+ * core/follower.h, with the whole list of nodes and relays. A follower learns
+ * round trips only from its own packets.
  *
  * Hosts have indexes: nodes, then relays, then leaves. The host with index i is
  * in site i % 3.
@@ -24,13 +28,19 @@ struct hierarchy_plan {
 };
 
 struct hierarchy_host {
-	/* A test may set these at any time. */
+	/*
+	 * A test may set the fields of this group at any time, to inject
+	 * faults.
+	 */
 	bool dead;
 	bool cut_from_nodes;
 	int64_t lie_ns;		 /* added to the time that it tells */
 	uint64_t lie_epochs;	 /* added to the epoch that it tells */
 	enum timesync_leap leap; /* the leap second that it announces */
-	/* A change of clock.raw_ahead_ns is a jump that nobody reports. */
+	/*
+	 * A test may change clock.raw_ahead_ns, to simulate a clock jump that
+	 * nobody reports.
+	 */
 	struct sim_clock clock;
 
 	struct timesync *timesync;
@@ -39,7 +49,10 @@ struct hierarchy_host {
 	uint64_t tick;
 	/* For each server's index, the number of the request under way. */
 	uint64_t *pending;
-	/* For each asker's index, true if that host gets the next nudge. */
+	/*
+	 * For each host index, true if that host must be notified when this
+	 * host's state as a time source changes.
+	 */
 	bool *waiting;
 	struct follower_offer told;
 };
@@ -58,33 +71,46 @@ struct hierarchy {
 	struct {
 		uint64_t number;
 		uint32_t carrier;
-		/* The epoch's time minus the carrier's oscillator. */
+		/*
+		 * The epoch's time minus the oscillator of `carrier`, the node
+		 * that defines that time.
+		 */
 		int64_t offset_ns;
 	} epochs[HIERARCHY_EPOCHS_MAX];
 	uint32_t epoch_count;
-	/* Ten times a second every living follower is compared with the true
-	 * time of the epoch that it names. Errors and bounds count while
-	 * `measuring`. */
+	/*
+	 * The statistics of the run. Ten times a second, each running
+	 * follower's clock is compared with the true time of the epoch that it
+	 * names. Errors and bounds are recorded only while `measuring` is set.
+	 */
 	struct measure *measure;
 	bool measuring;
 };
 
-/* Node 0 carries epoch 1 at first. measure is borrowed. */
+/*
+ * Makes the hosts. At first, node 0 defines the time, in epoch 1. `measure` is
+ * borrowed.
+ */
 struct hierarchy *hierarchy_new(const struct hierarchy_plan *plan,
 				struct measure *measure);
 void hierarchy_free(struct hierarchy *h);
 
 void hierarchy_run(struct hierarchy *h, int64_t for_ns);
 
-/* A host that was dead runs again. */
+/* Restarts a host that was dead. */
 void hierarchy_wake(struct hierarchy *h, uint32_t index);
 
-/* Begin a new epoch with this node as its carrier. The new timeline starts
- * ahead_ns ahead of the previous one. */
+/*
+ * Simulates a change of leader: from now on this node's clock defines the time,
+ * in the given epoch. The new time starts ahead_ns ahead of the previous one.
+ */
 void hierarchy_elect(struct hierarchy *h, uint32_t node, uint64_t epoch,
 		     int64_t ahead_ns);
 
-/* The scenario `scale`: as measure_run(). */
+/*
+ * Runs the scenario `scale` with one seed, and adds its results to *measure, as
+ * measure_run() does for other scenarios.
+ */
 void hierarchy_measure(struct measure *measure, const struct scenario *scenario,
 		       uint64_t seed);
 

@@ -1,4 +1,7 @@
-/* What a run showed: error, bound, packets, recovery. */
+/*
+ * The statistics of a run of the clock simulator: clock error, error bound,
+ * packet rate and recovery time.
+ */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_MEASURE_H
 #define RAFTFS_TESTS_SIM_CLOCK_MEASURE_H
 
@@ -22,13 +25,20 @@ struct measure {
 	uint32_t runs;
 	/* The slowest recovery from a fault; -1 if none was measured yet. */
 	double recover_s;
-	double usable_s;   /* until every node's bound was below 1 ms */
-	uint64_t unusable; /* readings without an interval, after warm_s */
+	/*
+	 * Seconds from the start until every node's error bound was below 1 ms.
+	 */
+	double usable_s;
+	/*
+	 * The number of clock readings that had no error bound, after the
+	 * scenario's warm-up time.
+	 */
+	uint64_t unusable;
 };
 
 void measure_init(struct measure *measure);
 
-/* Run a scenario with one seed and add what it shows. */
+/* Runs a scenario with one seed, and adds its results to *measure. */
 void measure_run(struct measure *measure, const struct scenario *scenario,
 		 uint64_t seed, int tracing);
 

@@ -1,5 +1,8 @@
-/* Scenarios with `pool`: public NTP servers outside the cluster, good and bad.
- * UTC is true time. Their packets go through core/ntp.h, as in the daemon. */
+/*
+ * Simulated public NTP servers outside the cluster, good and bad, for scenarios
+ * that set `pool`. The simulator's true time is UTC. The packets go through
+ * core/ntp.h, as in the daemon.
+ */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_POOL_H
 #define RAFTFS_TESTS_SIM_CLOCK_POOL_H
 

@@ -1,4 +1,4 @@
-/* What a run of the clock simulator is made of, as data. */
+/* The parameters of each scenario of the clock simulator. */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_SCENARIO_H
 #define RAFTFS_TESTS_SIM_CLOCK_SCENARIO_H
 
@@ -8,14 +8,18 @@
 
 struct sim;
 
-/* Figures are measured from warm_s on, over all nodes that do not carry the
- * timeline. */
+/*
+ * Results are measured from second warm_s on. They cover all nodes but the one
+ * whose clock defines the time.
+ */
 struct scenario {
 	const char *name;
 	const char *about;
 	uint32_t nodes;
-	/* If not 0, the scenario runs in hierarchy.h, with `nodes` hosts in
-	 * all. */
+	/*
+	 * The number of hosts that pass time on to others. If it is not 0,
+	 * hierarchy.h runs the scenario, with `nodes` hosts in all.
+	 */
 	uint32_t relays;
 	uint32_t seconds;
 	uint32_t warm_s;
@@ -25,8 +29,10 @@ struct scenario {
 	/* Additional delay and jitter from a lower-numbered node to a higher
 	 * one. */
 	double down_delay_us, down_jitter_us;
-	/* The time from T3 to the packet's true departure, which a follow-up
-	 * reports. */
+	/*
+	 * The time from an answer's departure timestamp (T3) to its true
+	 * departure, which a follow-up packet reports.
+	 */
 	double seal_us;
 	double loss;
 	/* The mean queueing delay of packets from node 1 during a burst. */
@@ -40,31 +46,56 @@ struct scenario {
 	bool probes;
 	bool regions; /* Three regions, with delays of 0.1, 30 and 80 ms. */
 	/* oscillators */
-	/* The standard deviation of the rate's random step in each second. */
+	/*
+	 * The standard deviation of the random change of an oscillator's rate
+	 * in each second.
+	 */
 	double wander_ppb;
 	/* If false, node 1's oscillator has the true rate. */
 	bool leader_wanders;
-	double start_ppm;    /* initial rates are within +- this */
+	/*
+	 * The oscillators' initial rate errors are within plus or minus this.
+	 */
+	double start_ppm;
 	/* core settings */
 	double sync_interval_s;
 	double target_bound_us;
-	double busy_bound_us; /* if not 0, all nodes are busy */
+	/*
+	 * If not 0, all nodes count as busy, and aim at this tighter error
+	 * bound.
+	 */
+	double busy_bound_us;
 	uint32_t burst;
 	uint32_t max_rate_ppm;
-	uint32_t growth_ppm; /* 0 means max_rate_ppm */
-	bool storm;	     /* storm.h */
-	uint32_t own_servers; /* so many servers of the pool are private */
-	/* True if there are no elections, and the mesh rule chooses the carrier
-	 * (core/carrier.h). */
+	/*
+	 * The assumed limit for changes of a clock's rate; 0 means
+	 * max_rate_ppm.
+	 */
+	uint32_t growth_ppm;
+	/* True to inject the random clock faults of storm.h. */
+	bool storm;
+	/* How many of the `pool` servers are private instead of public. */
+	uint32_t own_servers;
+	/*
+	 * True if there are no Raft elections. The nodes then choose by
+	 * themselves whose clock defines the time (core/carrier.h).
+	 */
 	bool ruled;
-	bool utc;	     /* the timeline is a server's (server.h) */
-	uint32_t pool;	     /* so many public servers give UTC (pool.h) */
+	/*
+	 * True if the nodes follow one NTP server on node 1's host (server.h).
+	 */
+	bool utc;
+	uint32_t pool;	     /* The number of public NTP servers (pool.h). */
 	double pool_delay_us, pool_jitter_us;
 	int64_t pool_start_s; /* UTC at the start; 0 for an ordinary day */
 	/* True if errors are measured between the nodes, not against the
 	 * truth. */
 	bool pairwise;
-	double recovered_us; /* |error| that counts as recovered */
+	/*
+	 * After a fault, a clock counts as recovered once its error is within
+	 * this.
+	 */
+	double recovered_us;
 	void (*each_second)(struct sim *sim, uint32_t second);
 	/* Limits that the mean of a few seeds must keep; 0 means no limit. */
 	struct {

@@ -1,10 +1,12 @@
-/* Clusters of clock cores on simulated oscillators and networks; no Raft.
+/*
+ * The clock simulator: clusters of clock cores on simulated oscillators and
+ * networks, without Raft.
  *
- * One seed, one queue, true time in ns. Each node runs the real timesync core;
- * leaders are named by the scenario, or by the mesh rule (core/carrier.h).
- * Oscillators are those of tests/sim; a timeline follows its carrier's
- * oscillator, even after that node has stopped. Every published interval is
- * compared with this true timeline.
+ * A run has one seed, one event queue, and a true time in ns. Each node runs
+ * the real timesync core. The scenario names the leaders, or the nodes choose
+ * one (core/carrier.h). The cluster's time follows the leader's oscillator
+ * (tests/sim/clocks.h), even after that node has stopped. Every interval that a
+ * node publishes is compared with that time.
  */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_SIM_H
 #define RAFTFS_TESTS_SIM_CLOCK_SIM_H
@@ -25,13 +27,15 @@
 #define SIM_MAX_PEERS  5
 #define SIM_SAMPLE_NS  (100 * NS_PER_MS)
 
-/* One request of a node and what came of it. */
+/* A node's request to one peer, and the last answer of that peer. */
 struct pending {
 	uint64_t number; /* 0 if no request is under way */
 	int64_t t1_ns;
-	/* The number of the last answered request, and that exchange with the
-	 * answer's true departure time. `answered` is 0 once the core has been
-	 * told of that time. */
+	/*
+	 * The number of the last answered request; `last` is that exchange,
+	 * with the answer's true departure time. `answered` is 0 once the clock
+	 * core has been told of that time.
+	 */
 	uint64_t answered;
 	struct timesync_exchange last;
 };
@@ -41,13 +45,15 @@ struct node {
 	uint32_t index;
 	uint32_t region;
 	struct sim_clock clock;
-	/* The rate of the random walk; clock.rate_ppb is this value,
-	 * rounded. */
+	/*
+	 * The oscillator's rate error, which follows a random walk.
+	 * clock.rate_ppb is this value, rounded.
+	 */
 	double rate_ppb;
 	struct timesync *timesync; /* NULL while the node is stopped */
 	struct timesync_config config;
 	struct upstream upstreams[POOL_MAX];
-	bool unrouted; /* it reaches no server of the pool */
+	bool unrouted; /* true if it cannot reach any public NTP server */
 	uint64_t boot;
 	uint64_t tick_number;
 	uint32_t peers[TIMESYNC_PEERS_MAX];
@@ -56,17 +62,24 @@ struct node {
 	/* For each peer, the fastest exchange since that peer was last told of
 	 * one. Its field `peer` is 0 if there is none. */
 	struct timesync_exchange asked[TIMESYNC_PEERS_MAX];
-	/* Added to the core's count of disruptions, so that the count never
-	 * repeats after a restart. */
+	/*
+	 * Added to the core's count of clock jumps (disruptions), so that the
+	 * count never repeats after a restart.
+	 */
 	uint32_t disruptions_base;
-	struct carrier carrier; /* used only if scenario.ruled */
+	/* Chooses the leader; used only if scenario.ruled is set. */
+	struct carrier carrier;
 	bool lies;
-	/* True if it tells the opposite lie to nodes with an odd index. */
+	/*
+	 * True if a lying node tells nodes with an odd index the opposite
+	 * error.
+	 */
 	bool two_faced;
 	bool cut;
 	uint64_t packets; /* sent: requests and replies */
 	uint64_t requests;
-	uint64_t told_epoch; /* newest epoch it was told of */
+	/* The newest epoch (leader's term) that the node was told of. */
+	uint64_t told_epoch;
 };
 
 enum sim_event_kind {
@@ -74,10 +87,10 @@ enum sim_event_kind {
 	SIM_REQUEST,
 	SIM_REPLY,
 	SIM_FOLLOW_UP,
-	SIM_NTP, /* an answer of the pool */
+	SIM_NTP, /* an answer of a public NTP server arrives */
 	SIM_TIMEOUT,
 	SIM_TOLD,
-	SIM_LOOK, /* a node applies the mesh rule */
+	SIM_LOOK, /* a node without Raft checks who should lead */
 };
 
 struct sim_event {
@@ -87,21 +100,36 @@ struct sim_event {
 	uint32_t node; /* index of the node where it happens */
 	uint32_t from; /* index of the other end */
 	uint64_t number;
-	bool follow_up;	     /* REQUEST: a follow-up is wanted */
-	bool warns;	     /* REQUEST: see polling.h */
-	/* REPLY: the sender's raw time at the departure. */
+	/*
+	 * In a request: the asker wants a follow-up with the answer's true
+	 * departure time.
+	 */
+	bool follow_up;
+	/*
+	 * In a request: the asker warns that its error bound for UTC was wrong
+	 * (polling.h).
+	 */
+	bool warns;
+	/* In a reply: the sender's raw time at the true departure. */
 	int64_t departed_ns;
-	/* TICK, TIMEOUT, LOOK: the run of the core that the event belongs
-	 * to. */
+	/*
+	 * For TICK, TIMEOUT and LOOK: the node's `boot` when the event was
+	 * posted, which tells whether the node has restarted since.
+	 */
 	uint64_t boot;
 	struct timesync_exchange exchange;
 	struct ntp_packet ntp;
-	/* The answering node's own exchange with the asker. Its field `peer` is
-	 * 0 if there is none. */
+	/*
+	 * In a reply: an earlier exchange in which the answering node asked
+	 * this node. Its field `peer` is 0 if there is none.
+	 */
 	struct timesync_exchange told;
 };
 
-/* Cluster time of an epoch: the carrier's oscillator and a constant. */
+/*
+ * The true cluster time during one leader's epoch: the oscillator of that node
+ * (`carrier`) plus a constant.
+ */
 struct epoch_truth {
 	uint64_t number;
 	uint32_t carrier;
@@ -128,7 +156,8 @@ struct sim {
 	uint32_t epoch_count;
 	struct pool pool;
 	struct storm storm;
-	bool attacked; /* the way from node 1 to 2 takes longer */
+	/* True while an attacker delays the packets from node 1 to node 2. */
+	bool attacked;
 	/* Queueing bursts on the links between the first four nodes. */
 	struct burst bursts[4][4];
 	/* The true time at which the last disturbance ends, which may be in the
@@ -144,35 +173,45 @@ struct sim *sim_new(const struct scenario *scenario, uint64_t seed,
 		    bool tracing);
 void sim_free(struct sim *sim);
 
-/* Serve what happens until true time until_ns, wander included. */
+/*
+ * Runs all events until the true time until_ns, including the random changes of
+ * the oscillators' rates.
+ */
 void sim_run(struct sim *sim, int64_t until_ns);
 
 void sim_start(struct sim *sim, uint32_t index);
 void sim_stop(struct sim *sim, uint32_t index);
 
-/* The next epoch, carried by this node, continuing the timeline. */
+/*
+ * Makes this node the leader of the next epoch. Its clock continues the
+ * cluster's time without a jump.
+ */
 void sim_elect(struct sim *sim, uint32_t index);
 
-/* The raw clock moves; its host notices 20 ms later. */
+/*
+ * Makes the node's raw clock jump by by_ns. Its host notices that 20 ms later.
+ */
 void sim_jump(struct sim *sim, uint32_t index, int64_t by_ns);
 
-/* A sudden change of rate. */
+/* Changes the rate of the node's oscillator at once, by by_ppb. */
 void sim_rate_step(struct sim *sim, uint32_t index, double by_ppb);
 
-/* Returns the index of the newest epoch's carrier, or sim->count if there is no
- * epoch yet. */
+/*
+ * Returns the index of the node whose clock defines the time in the newest
+ * epoch, or sim->count if there is no epoch yet.
+ */
 uint32_t sim_carrier(const struct sim *sim);
 
 /* What a node publishes now, compared with the true time of the epoch it
  * names. */
 struct sim_reading {
-	bool usable;  /* there is an interval */
-	bool holds;   /* the truth is inside */
+	bool usable;  /* the clock has an error bound */
+	bool holds;   /* the true time is within that bound */
 	bool current; /* it names the newest epoch */
 	enum timesync_quality quality;
 	int64_t time_ns;  /* the estimate */
 	int64_t error_ns; /* estimate minus truth */
-	int64_t bound_ns; /* half the interval */
+	int64_t bound_ns; /* the error bound */
 };
 
 struct sim_reading sim_read(const struct sim *sim, uint32_t index);

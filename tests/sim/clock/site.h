@@ -1,9 +1,12 @@
-/* Whole hosts in one process: nodes, a follower, a single host whose NTP server
- * is the first node, and the nodes' own NTP server.
+/*
+ * Simulates whole hosts in one process, to test how they keep the date. The
+ * hosts are the cluster's nodes, a follower (a host that keeps cluster time but
+ * is no node), a single host whose NTP server is the first node, and the nodes'
+ * own NTP server.
  *
  * Each host runs all of raftfs-timesyncd from a configuration file. The nodes
- * of a cluster also run Raft's core, the state machine and storaged's vote on
- * file time. The kernel's clock, the event loop and the network are simulated;
+ * of a cluster also run Raft's core, the state machine, and storaged's vote on
+ * the date. The kernel's clock, the event loop and the network are simulated;
  * the linker replaces them (tests/sim/daemon/replace.h). So only one site can
  * exist at a time.
  */
@@ -17,21 +20,25 @@
 #include "timesyncd/daemon.h"
 
 #define SITE_NODES    5u
-#define SITE_CLIENT   SITE_NODES /* indexes among the hosts */
+/* This and the next are indexes into site.hosts. */
+#define SITE_CLIENT   SITE_NODES
 #define SITE_FOLLOWER (SITE_NODES + 1)
 #define SITE_HOSTS    (SITE_NODES + 2)
 
 /* Host i has the address 10.0.0.(i + 1). */
 #define SITE_SERVER_ADDRESS "10.0.0.100"
 
-/* The options with these names in the host's configuration file. */
+/*
+ * The host's clock options. Each field sets the corresponding option in its
+ * configuration file.
+ */
 struct site_policy {
 	bool steers;
 	bool serve_local;
 	int64_t step_threshold_ns;
 	int64_t step_limit;
 	int64_t max_change_ns;
-	/* If one of these is 0, the file does not set it. */
+	/* If one of the next three is 0, the file does not set that option. */
 	int64_t max_slew_ppm;
 	int64_t void_after_ns;
 	int64_t bound_growth_ppm;
@@ -65,12 +72,16 @@ struct site {
 	struct prng prng;
 	int64_t utc_ns;
 	uint32_t node_count;
-	bool is_mesh;	 /* the nodes run timesyncd alone */
-	bool has_server; /* the nodes have a reference */
+	/* true if the nodes run only timesyncd, without Raft */
+	bool is_mesh;
+	bool has_server; /* true if the nodes use the NTP server */
 	bool silent;	 /* the NTP server does not answer */
 	int64_t server_ahead_ns;
 	int64_t uplink_ns; /* round trip to the NTP server */
-	/* The target bound of all hosts. A wide bound makes the run quick. */
+	/*
+	 * The error bound that all hosts aim at. A wide bound needs fewer
+	 * packets, which makes the run quick.
+	 */
 	int target_bound_ms;
 	bool tracing; /* print the hosts' logs */
 	/* Called when a daemon has stepped its host's clock, and when a file
@@ -92,10 +103,13 @@ void site_end(struct site *site);
 /* The host boots with a wall clock that is off_ns ahead of UTC. */
 void site_boot(struct site_host *host, int64_t off_ns);
 
-/* Its daemons stop, and start again at once. */
+/* Stops the host's daemons, and starts them again at once. */
 void site_restart(struct site_host *host);
 
-/* Both do nothing to a host that is down. */
+/*
+ * Stop the host in order, or by a power cut. Both do nothing to a host that is
+ * down.
+ */
 void site_shut_down(struct site_host *host);
 void site_cut_power(struct site_host *host);
 
@@ -103,11 +117,13 @@ void site_cut_power(struct site_host *host);
  * none. The host must be down. */
 void site_forget_date(const struct site_host *host);
 
-/* As `date -s` does. */
+/* Sets the host's wall clock to UTC plus off_ns, as `date -s` does. */
 void site_set_clock(struct site_host *host, int64_t off_ns);
 
-/* As `raftfs clock set` does on this node. Returns false if the date is
- * refused. */
+/*
+ * Sets the cluster's date to UTC plus off_ns, as `raftfs clock set` does on
+ * this node. Returns false if the date is refused.
+ */
 bool site_set_date(struct site_host *host, int64_t off_ns);
 
 /* Advances to the next event, or to until_ns (UTC) if that is earlier. */
@@ -121,7 +137,10 @@ struct clock_sample site_page(const struct site_host *host);
 /* The host's answer to an NTP client. */
 struct ntp_packet site_serve(struct site_host *host);
 
-/* Asks the leader to date a file. Returns false if there is no leader. */
+/*
+ * Asks the leader to write a file, which gets the cluster's date. Returns false
+ * if there is no leader.
+ */
 bool site_write_file(struct site *site);
 
 void site_trace(const struct site *site, const char *format, ...)

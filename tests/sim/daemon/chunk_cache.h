@@ -1,6 +1,8 @@
-/* Remembers which chunk files a disk has, for speed only. The invariants list
- * them again and again, and after a restart of any storaged all nodes look for
- * each id of its range. That took more time than all the rest of a seed.
+/*
+ * Remembers which chunk files (pieces of file data) a simulated disk has, only
+ * to save time. The invariants list those files again and again. And after a
+ * restart of any storaged, all nodes look for each chunk id that was reserved
+ * for it. Without this cache, that takes longer than all the rest of a seed.
  *
  * The disk is asked again about a chunk after each put and each delete of it.
  */
@@ -18,7 +20,7 @@ struct chunk_cache {
  * delete. */
 void chunk_cache_forget(struct chunk_cache *cache);
 
-/* Stores a chunk from outside of storaged. */
+/* Writes a chunk to the disk behind storaged's back, and tells the cache. */
 void chunk_cache_plant(struct chunk_cache *cache, struct chunks *chunks,
 		       struct chunk_put *put);
 

@@ -27,27 +27,40 @@ struct read_back;
 struct storaged;
 
 struct daemon {
-	struct task *task;	   /* storaged's task; NULL while it is down */
+	/* storaged's simulated process; NULL while it is down */
+	struct task *task;
 	struct storaged *storaged; /* NULL while storaged is down */
 	struct raftd_side *raftd;  /* NULL while raftd is down */
 	struct volume volume;
 	struct second_disk second_disk;
-	/* Until then, the storage port is blocked in both directions. */
+	/*
+	 * The true time until which storaged's network port is blocked in both
+	 * directions.
+	 */
 	int64_t port_blocked_until_ns;
-	/* Until then, the link between raftd and storaged is slow. */
+	/*
+	 * The true time until which the link between raftd and storaged is
+	 * slow.
+	 */
 	int64_t link_slow_until_ns;
 	/* The rate of each stream between this node and a peer; 0 for no
 	 * limit. */
 	int64_t thin_bytes_per_sec;
-	/* bulk data sent to the node at that rate */
+	/*
+	 * Bytes of bulk data that were sent to the node while that limit
+	 * applied.
+	 */
 	uint64_t thin_bytes;
 	/* Bytes of chunks that the node has sent or passed on. */
 	uint64_t put_bytes;
 	/* True if the node damages every chunk that it sends or passes on. */
 	bool garbles_all;
-	uint32_t had_roles; /* a bit for each role that it was ever given */
-	/* The last request of this storaged that other nodes read chunks back
-	 * (N3), or NULL. */
+	/* A bit for each role (enum role) that the node was ever given. */
+	uint32_t had_roles;
+	/*
+	 * Before a witness drops chunks, it asks the data nodes to verify their
+	 * copies (N3). This is this storaged's last such request, or NULL.
+	 */
 	const struct read_back *question;
 };
 
@@ -58,7 +71,8 @@ struct daemons {
 	struct daemon nodes[SIM_NODES_MAX];
 	struct mishaps *mishaps;
 	struct phases *phases;
-	struct port *ports; /* all ports, including dead ones */
+	/* all simulated client processes, including dead ones */
+	struct port *ports;
 	/* The only node whose storaged may lose data. If it is NULL, Raft logs
 	 * may lose data instead. Both together would be damage on a
 	 * majority. */
@@ -67,14 +81,22 @@ struct daemons {
 	int64_t garbling_until_ns;
 	void (*applied)(void *ctx, const struct machine_entry *entry);
 	void *applied_ctx;
-	/* Called when a witness asks other nodes about chunks, and when it
-	 * takes their answers. */
+	/*
+	 * Called when a witness asks other nodes whether they have the chunks
+	 * that it wants to drop, and when it takes their answers.
+	 */
 	void (*reads_back)(void *ctx, const struct node *node,
 			   const struct read_back *read_back);
 	void *reads_back_ctx;
-	/* True if a member's removal was refused because of roles. */
+	/*
+	 * True if a member's removal was refused because of the rules for the
+	 * mix of data nodes and witnesses.
+	 */
 	bool was_removal_refused;
-	/* For versions.c. */
+	/*
+	 * The next two fields belong to versions.c, which checks the cluster's
+	 * format version.
+	 */
 	bool has_command; /* some node has applied a command */
 	int64_t found_again_ns;
 };
@@ -84,14 +106,17 @@ static inline struct daemon *daemon_of(const struct node *node)
 	return &node->world->daemons->nodes[node->index];
 }
 
-/* Draw the configuration and make the disks; no process has started yet. */
+/*
+ * Draws the configuration and makes the disks. Call it before any process
+ * starts.
+ */
 void daemons_init(struct world *world);
 
 /* Call these when node.c has started or stopped a process. */
 void daemons_start(struct node *node, enum proc proc);
 void daemons_stop(struct node *node, enum proc proc);
 
-/* The machine has lost power, and its processes are stopped. */
+/* Call it when the machine has lost power, after its processes were stopped. */
 void daemons_cut_power(struct node *node);
 
 /* Stop a running storaged as SIGTERM does, and start it again after_ns later.

@@ -1,6 +1,9 @@
-/* libev's loop for a task: timers on its raw clock, I/O on wires (wire.h), and
+/*
+ * A replacement for libev's loop in one simulated process (a task). It has
+ * timers on the task's raw clock, I/O on simulated sockets (wire.h), and
  * prepare, check and idle watchers. Callbacks come in libev's order: by
- * priority, and timers before I/O. */
+ * priority, and timers before I/O.
+ */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_EVLOOP_H
 #define RAFTFS_TESTS_SIM_DAEMON_EVLOOP_H
 
@@ -10,7 +13,7 @@
 
 struct task;
 
-/* Never NULL. */
+/* Makes the event loop of a simulated process. Never returns NULL. */
 struct ev_loop *evloop_new(struct task *task);
 
 struct task *evloop_task(const struct ev_loop *loop);

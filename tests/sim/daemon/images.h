@@ -1,8 +1,10 @@
-/* Puts the disk of one node back to an earlier image, so that the leader must
- * send it entries again (E7). This is the scenario `images`: raftd's directory,
- * storaged's, or both. The node may have led, and its image may be older than
- * every snapshot. The other nodes hold all that it forgets, so the invariants
- * of `files` apply unchanged: nothing is lost.
+/*
+ * The scenario `images` puts the disk of one node back to an earlier copy (an
+ * image), so that the leader must send it entries again (E7). It restores
+ * raftd's directory, storaged's, or both. The node may have led, and its image
+ * may be older than every snapshot. The other nodes hold all that it forgets,
+ * so nothing may be lost, and the invariants of the scenario `files` apply
+ * unchanged. Further invariants:
  *
  *	went-back       a leader reports only nodes that were put back
  *	contradiction   no log and no state is given up
@@ -17,7 +19,11 @@
 
 extern const struct workload images_workload;
 
-/* Call it after each step of a Raft core, in all scenarios. */
+/*
+ * Checks that no node is wrongly reported as put back to an old disk image, and
+ * that no log is given up. Call it after each step of a Raft core, in all
+ * scenarios.
+ */
 void images_check_step(struct world *world, const struct node *node);
 
 #endif

@@ -1,5 +1,8 @@
-/* The roles of members with --roles, and raftd's part in them: the product's
- * raftd/roles.c judges each change. Without that option, all are data nodes.
+/*
+ * The roles of members under the simulator's option --roles. A data node keeps
+ * file data, and a witness keeps only what a data node lacks. The product's
+ * raftd/roles.c judges each change. Without that option, all members are data
+ * nodes. The invariant:
  *
  *  data-majority  N1: at most half of the voters are witnesses in any log,
  *                 and no witness is to replace a data node
@@ -10,47 +13,73 @@
 #include "common/config/config.h"
 #include "tests/sim/node.h"
 
-/* For RAFT_CHANGE_ABOUT, the last argument of changes_ask() is an enum role or
- * one of these. */
+/*
+ * For RAFT_CHANGE_ABOUT, the last argument of changes_ask() is an enum role or
+ * one of these. They begin and end an "excuse", during which a witness counts
+ * towards a chunk's majority without keeping a copy.
+ */
 enum { NODE_ROLES_EXCUSE = ROLE_COUNT, NODE_ROLES_END_EXCUSE };
 
-/* Sets of members, with a bit for each node's index. */
+/* The members by role. Each set has a bit for each node's index. */
 struct node_roles {
-	uint32_t data; /* includes keep_all */
+	/* nodes that keep file data, including those in keep_all */
+	uint32_t data;
 	uint32_t keep_all;
-	uint32_t witnesses; /* includes excused */
+	/*
+	 * nodes that keep only data which a data node lacks, including those in
+	 * `excused`
+	 */
+	uint32_t witnesses;
 	uint32_t excused;
 };
 
-/* Draws the roles of the founders, and of the nodes that may join. */
+/*
+ * Draws the roles of the cluster's first nodes, and of the nodes that may join.
+ */
 void node_roles_draw(struct world *world);
 
-/* Puts the roles of the node's log into the configuration of its storaged. */
+/*
+ * Puts the members' roles, as the node's log has them, into the configuration
+ * of its storaged.
+ */
 void node_roles_configure(const struct node *node, struct config *config);
 
 struct config_node node_roles_describe(const struct world *world,
 				       const struct raft_member *member);
 
-/* The roles at a committed entry, and at the newest one. */
+/*
+ * Return the roles as of the committed entry `index`, and as of the newest
+ * committed entry.
+ */
 struct node_roles node_roles_at(const struct world *world, uint64_t index);
 struct node_roles node_roles_now(const struct world *world);
 
-/* As prepare() in raftd/configure.c. The change then points into `member`.
- * Returns false if the change is refused. A refused joiner asks as a data node
- * next time. */
+/*
+ * Checks a change of the membership against the rules for roles and completes
+ * it, as prepare() in raftd/configure.c does. The change then points into
+ * `member`. Returns false if the change is refused. A node that was refused as
+ * a new member asks as a data node next time.
+ */
 bool node_roles_prepare(struct node *node, struct raft_configure *change,
 			struct raft_member *member);
 
-/* For the regular check of a raftd. A leader ends a needless excuse. Returns
- * RAFT_UNFIT_WITNESS or 0. */
+/*
+ * Call it in raftd's periodic check. Returns RAFT_UNFIT_WITNESS if the node
+ * should not lead because it is a witness, otherwise 0. On a leader, it also
+ * ends a witness's exemption from keeping copies (its excuse) once that is
+ * needless.
+ */
 uint32_t node_roles_look(struct node *node);
 
 void node_roles_check(const struct node *node,
 		      const struct raft_membership *membership);
 
-/* Returns true if answers to this node's last question could still let it drop
- * chunks. A question is void after a restart of its storaged, and after a
- * change of the members. */
+/*
+ * A witness asks the data nodes whether they have chunks that it wants to drop.
+ * Returns true if answers to this node's last such question could still let it
+ * drop chunks. A question is void after a restart of its storaged, and after a
+ * change of the members.
+ */
 bool node_roles_awaits_answers(const struct node *node);
 
 #endif

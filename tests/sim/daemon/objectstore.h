@@ -17,18 +17,29 @@
 
 #include "common/bytes.h"
 
-/* The bytes that were put, even if they have decayed. data is NULL if there is
- * no such object. Valid until the next event. */
+/*
+ * Returns the bytes that were put under this name, even if a fault has damaged
+ * the object since. `data` is NULL if there is no such object. The result is
+ * valid until the next event.
+ */
 struct bytes objectstore_find(const char *name);
 
-/* Does the object exist, and can a GET return the bytes that were put? */
+/*
+ * Returns true if the object exists, and a GET can return the bytes that were
+ * put.
+ */
 bool objectstore_is_sound(const char *name);
 
-/* Has the quota refused a checkpoint that began after this one? */
+/*
+ * Returns true if the object store's quota has refused the upload of a
+ * checkpoint that began after this one.
+ */
 bool objectstore_refused_after(uint64_t checkpoint_id);
 
-/* These nodes use an empty bucket that refuses all changes. The set has a bit
- * for each node's index. */
+/*
+ * Simulates a wrong configuration: these nodes use an empty bucket that refuses
+ * all changes. `nodes` has a bit for each node's index.
+ */
 void objectstore_mislead(uint32_t nodes);
 
 /* Register `call`, which runs before each deletion that takes effect. */

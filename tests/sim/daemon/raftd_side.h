@@ -15,22 +15,37 @@ struct raftd_side;
 struct raftd_side *raftd_side_new(struct node *node);
 void raftd_side_end(struct raftd_side *side);
 
-/* Make a new link to that storaged. Returns storaged's end. */
+/*
+ * Makes a new connection between this raftd and that storaged. Returns the
+ * descriptor of storaged's end.
+ */
 int raftd_side_link(struct raftd_side *side, struct task *storaged);
 
-/* Tell storaged the effects of the step that is being carried out. */
+/*
+ * Sends storaged the results of the Raft step whose effects are being carried
+ * out.
+ */
 void raftd_side_tell(struct node *node);
 
-/* The core wants the node with index `to` to have its snapshot. */
+/*
+ * Sends the node's snapshot to the node with index `to`, as its Raft core has
+ * asked.
+ */
 void raftd_side_send_snapshot(struct node *node, uint32_t to);
 
-/* The node's raftd must be running. */
+/*
+ * Returns the inputs from which raftd/lag.h estimates how far nodes are behind.
+ * The node's raftd must be running.
+ */
 struct lag_facts raftd_side_lag_facts(const struct node *node);
 
 /* Ask storaged for a checkpoint, as the log's scrubber may at any time. */
 void raftd_side_want_checkpoint(struct node *node);
 
-/* As present_lag() in raftd/control.c. Its raftd must run. */
+/*
+ * Returns this node's estimate of how far nodes are behind, as present_lag() in
+ * raftd/control.c does. The node's raftd must be running.
+ */
 struct lag raftd_side_lag(const struct node *node);
 
 #endif

@@ -1,5 +1,7 @@
-/* The disk of chunk_dir, which most nodes have with --roles, and its faults. It
- * lies inside the node's volume, so it also shares the faults of volume.h.
+/*
+ * A node's second disk for file data (the option chunk_dir), and its faults.
+ * Most nodes have one with --roles. It is a directory inside the node's main
+ * simulated disk, so it also shares the faults of volume.h. The invariants:
  *
  *  disk-untouched  D22: a node writes nothing into a bare mount point, or onto
  *                  another node's disk, even if the operator has accepted that
@@ -19,28 +21,41 @@ enum second_disk_fault {
 	SECOND_DISK_FOREIGN,
 	/* Each of the following faults loses data when it ends. */
 	SECOND_DISK_DIES, /* an empty disk replaces it */
-	/* It returns to the content that it had when the fault began. */
+	/* The disk returns to the content that it had when the fault began. */
 	SECOND_DISK_GOES_BACK,
-	SECOND_DISK_STAYS_AHEAD, /* data_dir goes back instead */
+	/*
+	 * The main disk (data_dir) returns to earlier content, while this disk
+	 * keeps its own.
+	 */
+	SECOND_DISK_STAYS_AHEAD,
 };
 
 struct second_disk {
 	enum second_disk_fault fault;
 	int64_t begun_ns;
 	int64_t opened_ns; /* when storaged last started with the disk */
-	/* When a disk went back to an image from before opened_ns; 0 if none
-	 * has. */
+	/*
+	 * When one of the node's two disks was put back to content from before
+	 * opened_ns; 0 if that has not happened.
+	 */
 	int64_t went_back_ns;
-	bool is_open; /* storaged took the disk at its last start */
+	/* true if storaged has used the disk since its last start */
+	bool is_open;
 };
 
-/* Sets chunk_dir before a start, if the node has such a disk. */
+/*
+ * Sets the option chunk_dir before storaged starts, if the node has a second
+ * disk for file data.
+ */
 void second_disk_configure(const struct node *node, struct config *config);
 
 /* Call it after storaged's start, even if the start has failed. */
 void second_disk_started(const struct node *node);
 
-/* The node must have such a disk, without a fault. */
+/*
+ * Begins a fault of the node's second disk. The node must have such a disk,
+ * without a fault.
+ */
 void second_disk_begin_fault(struct node *node, enum second_disk_fault fault);
 
 /* Ends the fault, with the steps that the manual gives the operator. */

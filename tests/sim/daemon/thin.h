@@ -1,6 +1,8 @@
-/* The scenario `thin`. After the faults, each stream between one follower's
- * storaged and its peers becomes so slow that a MiB takes longer than any time
- * limit. That node uploads a MiB, and then fetches one that it has missed.
+/*
+ * The scenario `thin` tests a very slow ("thin") link. After the random faults,
+ * each stream between one follower's storaged and its peers becomes so slow
+ * that a MiB takes longer than any time limit. That node uploads a MiB, and
+ * then fetches one that it has missed. The invariants:
  *
  *	thin-upload   the upload succeeds at the first attempt (E15)
  *	thin-command  a command beside it does not wait for its chunks (E16)

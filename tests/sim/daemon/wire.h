@@ -1,10 +1,12 @@
-/* Stream sockets between tasks, beneath the product's proto/conn.c and
- * proto/links.c. No socket of the kernel is opened, and there is no TLS.
+/*
+ * Simulated stream sockets between simulated processes (tasks), beneath the
+ * product's proto/conn.c and proto/links.c. No socket of the kernel is opened,
+ * and there is no TLS.
  *
  * A wire is one end of a stream, known to the product by a descriptor that no
- * real file has. Bytes arrive in order and in arbitrary pieces. While the way
- * is cut they wait, and as with TCP_USER_TIMEOUT the sender's end breaks after
- * 5 s.
+ * real file has. Bytes arrive in order and in arbitrary pieces. While the
+ * network is cut they wait, and as with TCP_USER_TIMEOUT the sender's end
+ * breaks after 5 s.
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_WIRE_H
 #define RAFTFS_TESTS_SIM_DAEMON_WIRE_H
@@ -22,14 +24,20 @@ int wire_connect(struct task *client, uint32_t node, uint32_t uid, bool remote);
  * by now. */
 bool wire_was_accepted(int fd);
 
-/* EV_READ and EV_WRITE, as poll() would say now. */
+/*
+ * Returns EV_READ and EV_WRITE for a simulated socket, as poll() would report
+ * them now.
+ */
 int wire_poll(int fd);
 
 /* The task has died: the kernel closes its sockets. */
 void wire_close_all(struct task *task);
 
-/* The node has lost power. What it has under way is lost, and its peers learn
- * of it only some seconds later. Call this after wire_close_all(). */
+/*
+ * Call it when the node has lost power, after wire_close_all(). The bytes that
+ * it has under way are lost, and its peers learn of that only some seconds
+ * later.
+ */
 void wire_cut_power(struct world *world, const struct node *node);
 
 /* Reset one connection between two machines, at one end first. */

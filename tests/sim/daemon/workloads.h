@@ -6,7 +6,7 @@
 
 #define WORKLOADS_MAX 4
 
-/* The list ends with NULL. */
+/* Returns the scenario's kinds of clients. The list ends with NULL. */
 const struct workload *const *workloads_of(enum sim_scenario scenario);
 
 #endif

@@ -1,4 +1,8 @@
-/* The rows of tests/sim/coverage.h for the plain clients of storaged. */
+/*
+ * The simulator's coverage counters for the clients that send file operations
+ * straight to storaged. Each row is X(name, text, essential);
+ * tests/sim/coverage.h explains them.
+ */
 #ifndef RAFTFS_TESTS_SIM_FILES_COUNTERS_H
 #define RAFTFS_TESTS_SIM_FILES_COUNTERS_H
 

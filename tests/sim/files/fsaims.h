@@ -1,6 +1,8 @@
-/* Faults that are aimed at one rule of storaged each, with clients of their
- * own. Random faults rarely meet these moments. One runs at a time, while
- * world->faults_on. The random faults rest during the first two.
+/*
+ * Scripted faults, each aimed at one rule of storaged, with clients of their
+ * own. Random faults rarely hit these situations. One script runs at a time,
+ * while world->faults_on is set. The random faults pause during the first two
+ * scripts:
  *
  *  strand    a node forwards a change, and hears nothing until it gives up
  *  depose    sessions are opened on a leader that is cut off, and on its

@@ -1,4 +1,6 @@
-/* The invariants of chunks on the disks of the nodes.
+/*
+ * Checks the chunks, the immutable pieces of file data, on the disks of the
+ * nodes. Each invariant is listed with its name and the number of its rule:
  *
  *  chunk-majority   F1: a chunk that the log names is on a majority of disks,
  *                   with the right content. A disk that was lost or damaged
@@ -28,26 +30,41 @@
 
 #define FSCHUNK_USERS_MAX 8
 
-/* A chunk that the log has named. Sets of nodes have a bit for each index. */
+/*
+ * What the checker knows about one chunk (a piece of file data) that a log
+ * entry refers to. Sets of nodes have a bit for each node's index.
+ */
 struct fschunk {
 	uint64_t id;
 	uint64_t named_index;
-	uint64_t freed_index; /* 0 while the chunk is in use */
+	/* The log index that freed the chunk; 0 while it is in use. */
+	uint64_t freed_index;
 	uint32_t bytes;
 	uint8_t sha256[HASH_BYTES]; /* the true hash */
-	uint8_t *data;		    /* NULL until a valid copy is seen */
-	/* The entry that corrected a wrong hash in the state. It is UINT64_MAX
-	 * while the hash is still wrong, and 0 if it never was. */
+	/* the content; NULL until a valid copy is seen */
+	uint8_t *data;
+	/*
+	 * The index of the entry that corrected a wrong hash of this chunk in
+	 * the replicated state. It is UINT64_MAX while the hash is still wrong,
+	 * and 0 if it never was.
+	 */
 	uint64_t corrected_index;
 
 	/* Nodes that had a valid copy at the last inspection. */
 	uint32_t holders;
-	uint32_t listers; /* nodes that had any copy then */
+	/* nodes that had any copy, valid or not, at that inspection */
+	uint32_t listers;
 	uint32_t decayed; /* Nodes whose copy fsdecay.h has ever damaged. */
-	/* The voters of which a majority has stored the chunk; 0 until that is
-	 * checked. */
+	/*
+	 * The set of voters in which the chunk was found on a majority; 0 until
+	 * that is checked.
+	 */
 	uint32_t voters;
-	uint32_t excused; /* witnesses excused at named_index */
+	/*
+	 * Witnesses that counted towards the chunk's majority without keeping a
+	 * copy, at the entry named_index.
+	 */
+	uint32_t excused;
 	/* Witnesses that have asked whether they may drop the chunk. */
 	uint32_t asking;
 	uint32_t dropping;  /* witnesses that may drop it now */
@@ -67,15 +84,20 @@ struct fschunks;
 
 struct fschunks *fschunks_new(struct world *world);
 
-/* Call it for each committed entry, in order. kv is the state after it. */
+/*
+ * Records which chunks a log entry begins to use or frees. Call it for each
+ * committed entry, in order. kv is the state after the entry.
+ */
 void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 		      const struct command *command,
 		      const struct machine_result *result,
 		      const struct machine_effects *effects);
 
-/* Call it after fschunks_applied(). A chunk whose upload is recorded must be in
- * the object store (object-kept). No disk needs to have it until the object
- * store is emptied. */
+/*
+ * Call it after fschunks_applied(). If the entry records an upload, checks that
+ * the chunk is in the object store (the invariant object-kept). From then on no
+ * disk needs to have the chunk, until the object store is emptied.
+ */
 void fschunks_note_uploads(struct fschunks *all, struct kv *kv,
 			   const struct command *command,
 			   const struct machine_result *result);
@@ -83,10 +105,10 @@ void fschunks_note_uploads(struct fschunks *all, struct kv *kv,
 /* The following functions require that fschunks_applied() has seen all
  * committed entries. */
 
-/* Check the chunks that were named since the last call. */
+/* Checks the chunks that log entries have begun to use since the last call. */
 void fschunks_check_new(struct fschunks *chunks);
 
-/* Check all chunks. */
+/* Inspects all disks, and checks the invariants of all chunks. */
 void fschunks_inspect(struct fschunks *chunks);
 
 /* Returns the chunk in use after `after`, or NULL at the end. Pass NULL for the
@@ -96,26 +118,40 @@ struct fschunk *fschunks_next(struct fschunks *chunks, struct fschunk *after);
 /* Returns NULL if the chunk is unknown, or was freed and is on no disk. */
 struct fschunk *fschunks_find(struct fschunks *chunks, uint64_t id);
 
-/* A bit for each block of the chunk. A packed chunk counts as one block. */
+/*
+ * Returns a bit for each checksummed block of the chunk. A small chunk in a
+ * pack file counts as one block.
+ */
 uint32_t fschunks_all_blocks(const struct fschunk *chunk);
 
-/* The blocks that are now sound on at least one of these nodes, under a sound
- * head. Packs count only while their node is up. */
+/*
+ * Returns a bit for each block of the chunk that is undamaged on at least one
+ * of these nodes, in a file with an undamaged header. Small chunks in pack
+ * files count only while their node is up.
+ */
 uint32_t fschunks_sound_blocks(struct fschunks *chunks,
 			       const struct fschunk *chunk, uint32_t nodes);
 
-/* Has this file ever had a part of a chunk that is lost, or of one whose hash
- * was still wrong after entry `index`? */
+/*
+ * Returns true if a read of this file may fail. That is so if the file has ever
+ * used a chunk that is lost, or one whose recorded hash was still wrong after
+ * the entry `index`.
+ */
 bool fschunks_may_fail(const struct fschunks *chunks, uint64_t ino,
 		       uint64_t index);
 
-/* Did the last inspection find a copy of each chunk in use on each data node?
- * With is_due, a missing copy is a violation. The copy must be valid only in
- * the scenario `copies`, where the scrub runs often enough to find all damage
- * (E1). */
+/*
+ * Returns true if the last inspection found a copy of each chunk in use on each
+ * data node. With is_due, a missing copy is a violation. The copy must be valid
+ * only in the scenario `copies`, where the scrub runs often enough to find all
+ * damage (E1).
+ */
 bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due);
 
-/* Did the last inspection find all chunks on the keep-all nodes? */
+/*
+ * Returns true if the last inspection found all chunks on the keep-all nodes,
+ * which keep their copies even if the object store has the data.
+ */
 bool fschunks_are_kept(struct fschunks *chunks);
 
 /* Call it at the end, when all nodes are up, have applied the log, and have

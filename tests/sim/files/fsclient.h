@@ -19,9 +19,15 @@ struct fsclient;
 struct fsclient_plan {
 	uint32_t node;	 /* the node of the first attempt */
 	bool stays;	 /* all attempts go to that node */
-	bool is_patient; /* waits until storaged itself gives up */
-	/* `succeeded` is true if the operation got an answer that is no
-	 * error. */
+	/*
+	 * True if the client waits for an answer until storaged itself gives
+	 * up.
+	 */
+	bool is_patient;
+	/*
+	 * Called when the operation has ended. `succeeded` is true if it got an
+	 * answer that is no error.
+	 */
 	void (*done)(void *ctx, const struct fs_op *op, bool succeeded);
 	void *ctx;
 };

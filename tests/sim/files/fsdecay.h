@@ -1,6 +1,8 @@
-/* The silent faults of the scenario `copies`. They strike chunks in use on any
- * node, while world->faults_on and once more at the end of that time. No client
- * reads afterwards, so only the scrub can find the last faults.
+/*
+ * Silently damages stored file data (chunks) in the scenario `copies`. The
+ * faults strike chunks in use on any node, while world->faults_on is set and
+ * once more at the end of that time. No client reads afterwards, so only the
+ * background scrub can find the last faults. The kinds of fault:
  *
  *  decay    a chunk file is damaged or vanishes, or a record of a pack
  *  scatter  each copy of a chunk loses other blocks, so that none is whole
@@ -22,10 +24,16 @@ struct fsdecay;
 struct fsdecay *fsdecay_new(struct world *world, struct fsorder *order);
 bool fsdecay_is_busy(const struct fsdecay *decay);
 
-/* From now on the copies of these nodes (1 << index) do not count. */
+/*
+ * Marks these nodes (1 << index) as about to leave the cluster. Their copies
+ * then do not count when a fault must leave each block undamaged somewhere.
+ */
 void fsdecay_set_leaving(struct fsdecay *decay, uint32_t nodes);
 
-/* Is the chunk lost, or do the other members have each of its blocks? */
+/*
+ * Returns true if the cluster can do without this node's copy of the chunk: the
+ * other members have each of its blocks, or the chunk is lost anyway.
+ */
 bool fsdecay_can_spare(struct fsdecay *decay, const struct node *node,
 		       const struct fschunk *chunk);
 

@@ -1,5 +1,7 @@
-/* Strikes the disks of daemon/second_disk.h, among the other random faults. One
- * more fault follows in a healthy cluster, where each step has a known result:
+/*
+ * Injects faults of the nodes' second disks for file data
+ * (daemon/second_disk.h), among the other random faults. One more such fault
+ * follows in a healthy cluster, where each step has a known result:
  *
  *  disk-noticed   D23: the node gives up a disk that is gone or hangs, and is
  *                 not whole
@@ -19,8 +21,10 @@ struct fsdisks *fsdisks_new(struct world *world, struct fsorder *order);
 /* Ends the random faults. */
 void fsdisks_calm(struct fsdisks *disks);
 
-/* Poll this once all data nodes have all chunks. Returns true when the last
- * fault is over. */
+/*
+ * Advances the final, scripted disk fault. Poll it once all data nodes have all
+ * chunks. Returns true when that fault is over.
+ */
 bool fsdisks_advance(struct fsdisks *disks);
 
 #endif

@@ -1,5 +1,8 @@
-/* The bucket vanishes for a while after the random faults, and the operator
- * asks to remove or replace a keep-all node, which may be switched off.
+/*
+ * Tests the removal of a keep-all node, which keeps its copies even if the
+ * object store has the data. After the random faults, the bucket vanishes for a
+ * while. The operator then asks to remove or replace such a node, which may be
+ * switched off. The steps:
  *
  *  bucket-lost   the nodes get the time of one probe to notice it
  *  keeper-stays  N8: the node may not leave while it has the last copy of a
@@ -14,11 +17,15 @@ struct fskeeper;
 
 struct fskeeper *fskeeper_new(struct fsorder *order);
 
-/* Poll this after the faults. It begins once the keep-all nodes have all
- * chunks. */
+/*
+ * Advances this script; poll it after the random faults. It begins once the
+ * keep-all nodes, which keep copies even of uploaded data, have all chunks.
+ */
 void fskeeper_advance(struct fskeeper *keeper);
 
-/* Returns true when the bucket and the node are back. */
+/*
+ * Returns true when the script has ended, and the bucket and the node are back.
+ */
 bool fskeeper_is_done(const struct fskeeper *keeper);
 
 #endif

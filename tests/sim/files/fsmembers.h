@@ -31,7 +31,11 @@ struct node *fsmembers_draw(struct world *world, const struct node *except);
 void fsmembers_switch_off(struct node *node);
 void fsmembers_switch_on(struct node *node);
 
-/* The calls of storaged/copies/removal.h, on a node whose storaged runs. */
+/*
+ * The first asks the storaged of `judge` whether `leaver` can be removed
+ * without losing data, and the second returns its verdict
+ * (storaged/copies/removal.h). That storaged must be running.
+ */
 void fsmembers_ask_judge(const struct node *judge, const struct node *leaver,
 			 bool is_replaced);
 enum copy_count_verdict fsmembers_verdict(const struct node *judge,

@@ -17,10 +17,10 @@
 #define FS_NAMES     4 /* names in each directory: "a", "b", ... */
 #define FS_SNAPSHOTS 2 /* snapshots, also named "a", "b", ... */
 
-/* CREATE, PUT, RENAME: fail if the name exists. */
+/* A flag for FS_CREATE, FS_PUT and FS_RENAME: fail if the name exists. */
 #define FS_EXCLUSIVE (1u << 0)
-#define FS_EXCHANGE  (1u << 1) /* RENAME */
-#define FS_APPEND    (1u << 0) /* WRITE */
+#define FS_EXCHANGE  (1u << 1) /* for FS_RENAME: swap the two names */
+#define FS_APPEND    (1u << 0) /* for FS_WRITE: append */
 
 /* In brackets: the fields of struct fs_op that the operation uses. */
 enum fs_kind {
@@ -35,13 +35,24 @@ enum fs_kind {
 	FS_TRUNCATE,	    /* [ino length] */
 	FS_PUNCH,	    /* [ino offset length] */
 	FS_COPY,	    /* [ino offset length other other_offset] */
-	FS_CLONE,	    /* [ino name other: a file of the past] */
+	FS_CLONE,	    /* [ino name other: a file in a snapshot] */
 	FS_SNAPSHOT,	    /* [name] */
 	FS_REMOVE_SNAPSHOT, /* [name] */
-	FS_UNDO_POINT,	    /* [length: its life in ns] */
-	FS_SET_WINDOW,	    /* [length offset: its step] */
-	FS_DEFAULT_WINDOW,  /* [length offset] */
-	/* Reads. Their ino may be a number of the past: common/pastino.h. */
+	/*
+	 * Saves the tree for a later undo. [length: how long to keep it, in ns]
+	 */
+	FS_UNDO_POINT,
+	/*
+	 * Sets for how long past states are kept. [length: that time, offset:
+	 * the time between two states]
+	 */
+	FS_SET_WINDOW,
+	/* As above, for the setting that applies by default. [length offset] */
+	FS_DEFAULT_WINDOW,
+	/*
+	 * The following operations only read. Their ino may name an inode in a
+	 * snapshot (common/pastino.h).
+	 */
 	FS_LOOKUP,	  /* [ino name] */
 	FS_GETATTR,	  /* [ino] */
 	FS_READDIR,	  /* [ino] */
@@ -56,10 +67,11 @@ struct fs_op {
 	uint32_t name, other_name;
 	uint32_t flags;
 	uint64_t offset, other_offset, length;
-	struct bytes data; /* not empty */
+	/* the bytes to write; never empty if they are used */
+	struct bytes data;
 };
 
-/* Fields that an operation does not answer are 0. */
+/* The result of an operation. Fields that the operation does not set are 0. */
 struct fs_answer {
 	enum rfs_err err;
 	uint64_t ino;
@@ -105,9 +117,11 @@ const struct fs_tree *fsmodel_empty(void);
 /* Returns NULL if there is no such inode. */
 const struct fs_inode *fsmodel_find(const struct fs_tree *tree, uint64_t ino);
 
-/* Returns the tree after a change. The file system chooses the number of a new
- * inode, the tag of a new snapshot, and how much a copy does at once: the
- * caller passes that as `number`. */
+/*
+ * Returns the tree after a change. The real file system chooses the number of a
+ * new inode, the tag of a new snapshot, and how many bytes a copy does at once.
+ * The caller passes the chosen value as `number`.
+ */
 const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 				     const struct fs_op *op, uint64_t number,
 				     struct fs_answer *answer);

@@ -1,5 +1,8 @@
-/* One outage after the random faults, if there is a witness and a node can be
- * spared. It has these steps (fsdrill.h):
+/*
+ * A scripted outage after the random faults, which tests witnesses. A witness
+ * is a node that keeps only the data that a data node lacks. An "excused"
+ * witness counts towards a majority without keeping a copy. The outage runs if
+ * there is a witness and a node can be spared. It has these steps (fsdrill.h):
  *
  *  witness-bypassed   N2: all are well, and a write reaches no witness
  *  witness-stands-in  N2: as many data nodes as possible fail; a write succeeds
@@ -22,8 +25,10 @@ struct fsoutage;
 
 struct fsoutage *fsoutage_new(struct fsorder *order);
 
-/* Poll this once all data nodes have all chunks. Returns true when the outage
- * is over. */
+/*
+ * Advances the scripted outage. Poll it once all data nodes have all chunks.
+ * Returns true when the outage is over.
+ */
 bool fsoutage_advance(struct fsoutage *outage);
 
 #endif

@@ -1,6 +1,8 @@
-/* The operator, the faults and the invariants of --roles. The operator changes
- * roles and excuses witnesses. Data nodes lose power in turn, and witnesses
- * fill up meanwhile.
+/*
+ * The simulated operator, the faults and the invariants for the option --roles.
+ * The operator changes roles, and excuses witnesses from keeping copies. Data
+ * nodes lose power in turn. Meanwhile the witnesses, which keep what a data
+ * node lacks, fill up. The invariants:
  *
  *  witness-drop  N3: a witness drops a chunk in use only if all voting data
  *                nodes, and at least two, have a sound and synced copy. A copy
@@ -14,11 +16,17 @@
 
 #include "tests/sim/files/fsmembers.h"
 
-/* `members` is NULL unless the operator of fsmembers.h runs too. */
+/*
+ * Starts the simulated operator who changes roles. `members` is the operator
+ * who adds and removes nodes (fsmembers.h), or NULL if that one does not run.
+ */
 void fsroles_start(struct world *world, struct fsorder *order,
 		   const struct fsmembers *members);
 
-/* Call it after the last inspection. */
+/*
+ * Checks that witnesses have dropped the chunks that they need not keep. Call
+ * it after the last fschunks_inspect().
+ */
 void fsroles_finish(struct world *world, struct fschunks *chunks);
 
 #endif

@@ -1,6 +1,8 @@
-/* The default window, in half of the runs of `files`. Users turn it on and off
- * among the random faults, while some disks are small and others fill. A drill
- * follows in a healthy cluster:
+/*
+ * Tests the default "window", the period for which the cluster keeps past
+ * states of the tree. It runs in half of the seeds of the scenario `files`.
+ * Users turn the window on and off among the random faults, while some disks
+ * are small and others fill. These scripted steps follow in a healthy cluster:
  *
  *  window-keeps      with room, the window keeps overwritten data
  *  window-gives-way  V13: when all disks fill, a write waits for the window's
@@ -19,11 +21,17 @@ struct fswindow;
 
 struct fswindow *fswindow_new(struct fsorder *order);
 
-/* Draws an operation that sets an administrator's window, the default window,
- * or no window. */
+/*
+ * Draws an operation that sets the "window", the period for which past states
+ * of the tree are kept. It sets an administrator's value, the default, or no
+ * window.
+ */
 struct fs_op fswindow_draw(struct world *world);
 
-/* Poll this after the faults. Returns true when the drill is over. */
+/*
+ * Advances the scripted checks of the window. Poll it after the random faults.
+ * Returns true when they are over.
+ */
 bool fswindow_advance(struct fswindow *window);
 
 #endif

@@ -1,4 +1,7 @@
-/* Operations and answers of the model, as messages and as text. */
+/*
+ * Converts the operations and answers of the file system model (fsmodel.h) to
+ * and from protocol messages, and to text.
+ */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSWIRE_H
 #define RAFTFS_TESTS_SIM_FILES_FSWIRE_H
 
@@ -20,8 +23,11 @@ struct bytes fswire_name(uint32_t name);
 
 void fswire_encode(const struct fs_op *op, struct fswire_request *request);
 
-/* The answer's data is borrowed from the reply. A reply that is malformed gives
- * the error VERSION, which the model never answers. */
+/*
+ * Converts the reply to `op` into the model's form. The answer's data is
+ * borrowed from the reply. A malformed reply gives the error VERSION, which the
+ * model never answers.
+ */
 struct fs_answer fswire_decode(const struct fs_op *op,
 			       const DistributedFs__FileReply *reply);
 

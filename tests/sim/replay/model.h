@@ -54,7 +54,7 @@
 
 struct model;
 
-/* Never NULL. */
+/* Makes a model that has seen no trace line. Never returns NULL. */
 struct model *model_new(void);
 void model_free(struct model *model);
 
@@ -63,7 +63,10 @@ void model_free(struct model *model);
  * next call. Pass no further line after a broken rule. */
 const char *model_line(struct model *model, char *line);
 
-/* How often each thing was judged, for people. */
+/*
+ * How many events of each kind the model has checked. The counts are only for
+ * display.
+ */
 struct model_counts {
 	uint64_t lines, votes, leaders, appends, commits, waits_skipped;
 	uint64_t settings, lease_reads, inherited_reads, reader_reads, points,

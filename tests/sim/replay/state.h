@@ -1,4 +1,7 @@
-/* What the model remembers of a run; shared by its files and nobody else. */
+/*
+ * What the trace checker (model.h) remembers of a run. Only the files of this
+ * folder use it.
+ */
 #ifndef RAFTFS_TESTS_SIM_REPLAY_STATE_H
 #define RAFTFS_TESTS_SIM_REPLAY_STATE_H
 
@@ -35,22 +38,28 @@ struct entry {
 	int64_t made_ns; /* true time */
 	enum kind kind;
 	uint32_t key, identity, sequence;
-	/* For KIND_CONFIG: the new voters, and in a joint membership the old
-	 * ones. Each has a bit for each id. */
+	/*
+	 * For KIND_CONFIG: the new voters, and in a joint membership the old
+	 * ones. Each set has a bit for each node id.
+	 */
 	uint32_t voters, before;
-	int64_t past_ns; /* For KIND_SETTING: PAST, as in trace.h. */
+	/*
+	 * For KIND_SETTING, which changes the lease duration: the longest
+	 * duration of earlier entries whose leases may still run.
+	 */
+	int64_t past_ns;
 	/* D, the lease duration that the log sets up to and including this
 	 * entry. */
 	int64_t lease_ns;
 };
 
-/* A leader's request for promises. */
+/* A leader's request that the followers renew its lease. */
 struct renewal {
 	uint64_t term;
 	int64_t name;
 	int64_t made_ns; /* true time */
 	int64_t lease_ns;
-	uint32_t nodes; /* a bit for each id that has promised */
+	uint32_t nodes; /* a bit for each node id that has agreed */
 };
 
 struct term {
@@ -58,13 +67,18 @@ struct term {
 	struct renewal renewed;
 	uint32_t leader;
 	bool dead;	       /* the leader's raftd has died since */
-	/* True once the leader has committed, and so has ended its wait for
-	 * earlier leases (G2). */
+	/*
+	 * True once the leader has committed an entry, and so has ended its
+	 * wait for the leases of earlier leaders (G2).
+	 */
 	bool settled;
 	/* The term whose lease this leader did not wait for, or 0. No term in
 	 * between may have a leader. */
 	uint64_t skipped_from;
-	uint64_t inherited;    /* last entry of the leader's log when elected */
+	/*
+	 * The index of the last entry in the leader's log when it was elected.
+	 */
+	uint64_t inherited;
 	bool anchored;
 	int64_t anchor_raw_ns, anchor_ts_ns;
 	/* for each candidate, a bit for each voter */
@@ -82,17 +96,22 @@ struct node {
 	uint64_t voted_term; /* the term of its last known vote */
 	uint32_t voted_for;  /* the candidate of that vote */
 	uint64_t leads;	     /* the term in which it leads, or 0 */
-	uint64_t *log;	     /* terms by index */
+	uint64_t *log;	     /* the term of each entry, by index */
 	uint64_t last, capacity;
 	uint64_t durable;  /* its log is durable up to here */
 	uint64_t snapshot; /* its state is durable up to here */
 	/* The index of the newest membership in its log, or 0. */
 	uint64_t config;
 	uint64_t commit;
-	/* The terms of its log before the damage, by index. */
+	/*
+	 * If its log is damaged: the term of each entry before the damage, by
+	 * index.
+	 */
 	uint64_t *acked;
 	uint64_t acked_last; /* last index of `acked`; 0 if undamaged */
-	/* True if it has lost its disk, and has not been founded again. */
+	/*
+	 * True if it has lost its disk, and has not been allowed to vote again.
+	 */
 	bool wiped;
 };
 
@@ -101,8 +120,10 @@ struct operation {
 	bool put;
 	uint64_t id;
 	uint32_t key;
-	/* The greatest place of an operation that had ended when this one
-	 * began. */
+	/*
+	 * The greatest log position that any finished operation on this key had
+	 * written or read when this operation began.
+	 */
 	uint64_t floor;
 };
 
@@ -127,7 +148,7 @@ struct model {
 	int64_t now_ns;
 
 	uint32_t node_count;
-	int64_t lease_ns; /* lease duration before the first setting */
+	int64_t lease_ns; /* The lease duration until a log entry sets one. */
 	int64_t longest_ns; /* longest lease duration of any entry */
 	int64_t rho_ppb;
 	int64_t odd_ppb;
@@ -137,14 +158,15 @@ struct model {
 	struct node nodes[NODES_MAX];
 	struct term *terms;
 	uint64_t term_count;
-	struct entry *entries; /* open addressing */
+	/* all log entries; a hash table with open addressing */
+	struct entry *entries;
 	uint64_t entry_count, entry_capacity;
 
-	uint64_t *committed;	/* terms by index */
+	uint64_t *committed;	/* the term of each committed entry, by index */
 	/* For each index, the term of the leader that committed it. */
 	uint64_t *committed_by;
 	uint64_t committed_last, committed_capacity;
-	uint64_t command_last; /* newest committed command */
+	uint64_t command_last; /* the index of the newest committed command */
 	uint64_t key_last[KEYS_MAX];
 
 	struct {
@@ -157,7 +179,11 @@ struct model {
 	uint64_t renewal_next;
 
 	struct operation operations[OPERATIONS_MAX];
-	uint64_t ended[KEYS_MAX]; /* greatest place of an ended operation */
+	/*
+	 * For each key, the greatest log position that a finished operation has
+	 * written or read.
+	 */
+	uint64_t ended[KEYS_MAX];
 	uint32_t sequences[IDENTITIES_MAX];
 	struct place *places;
 	uint64_t place_count, place_capacity;
@@ -193,8 +219,10 @@ void on_commit(struct model *model, struct line *line);
 
 /* configs.c */
 struct config {
-	/* 0 for the first membership, which the trace's `cluster` line
-	 * gives. */
+	/*
+	 * The log index of the membership's entry; 0 for the first membership,
+	 * which the trace's `cluster` line gives.
+	 */
 	uint64_t index;
 	uint32_t voters, before;
 };

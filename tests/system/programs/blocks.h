@@ -1,5 +1,8 @@
-/* A recall takes back the leases of a whole block of inode numbers. Files that
- * are to be recalled one by one need a block each. */
+/*
+ * Helps tests to put files into different blocks of 1,024 inode numbers. The
+ * cluster takes back (recalls) a mount's right to cache inodes for a whole
+ * block at once. So files that are to be recalled one by one need a block each.
+ */
 #ifndef RAFTFS_TESTS_SYSTEM_PROGRAMS_BLOCKS_H
 #define RAFTFS_TESTS_SYSTEM_PROGRAMS_BLOCKS_H
 
@@ -22,8 +25,11 @@ static inline uint64_t blocks_commit(struct raftfs *fs, struct call *call)
 	return index;
 }
 
-/* Uses up a block of inode numbers in three commits: it takes a delegation of
- * an empty directory, reserves the numbers, and returns the delegation. */
+/*
+ * Uses up a block of inode numbers in three commits. It takes a delegation (the
+ * exclusive right to change a directory) of an empty directory, reserves the
+ * numbers for it, and returns the delegation.
+ */
 static inline bool blocks_skip(struct raftfs *fs, uint64_t empty_dir)
 {
 	struct call call;

@@ -13,8 +13,11 @@
 
 struct property {
 	const char *sentence;
-	/* Runs in an empty working directory. `there` is the path of the same
-	 * directory through another node. */
+	/*
+	 * Returns true if the property holds. It runs in an empty working
+	 * directory. `there` is the path of the same directory through another
+	 * node.
+	 */
 	bool (*holds)(const char *there);
 };
 
@@ -46,7 +49,10 @@ static inline int properties_check(const struct property *properties,
 	return broken > 0;
 }
 
-/* With attr_timeout (modes.sh), wait until the kernel asks the mount again. */
+/*
+ * If the mount has the option attr_timeout (set by modes.sh), waits until the
+ * kernel's cached attributes have expired.
+ */
 static inline void outwait_kernel(void)
 {
 	const char *mode = getenv("MOUNT_MODE");

@@ -1,7 +1,8 @@
-/* The subjects that lookers.c changes through one mount and reads through
- * another. Each subject has a directory of its own, and counts its changes
- * there: change() stores the next number, and look() reads it back by one kind
- * of system call.
+/*
+ * The test cases ("subjects") of lookers.c, which changes something through one
+ * mount and reads it through another. Each subject has a directory of its own,
+ * and counts its changes there: change() stores the next number, and look()
+ * reads it back by one kind of system call.
  *
  * At first the directory has the files "f" and "d/f", both empty, "e/f" of one
  * byte, "count" of eight zero bytes, and the symbolic link "link" to "0".
@@ -31,7 +32,7 @@
 #define MAPPED	 O_RDWR
 #define ENDLESS	 INT32_MAX
 
-/* A subject's directory, through one mount. */
+/* The directory of one test case, opened through one mount. */
 struct view {
 	int dir;
 	int count_fd; /* -1 unless the subject keeps "count" open */
@@ -41,7 +42,10 @@ struct view {
 struct subject {
 	const char *name;
 	bool (*change)(const struct view *view, long number);
-	/* Returns the number modulo `period`, or -1 with errno set. */
+	/*
+	 * Reads back the number that change() has stored, modulo `period`.
+	 * Returns -1 with errno set on an error.
+	 */
 	long (*look)(const struct view *view);
 	long period;
 	/* A path that must be in the kernel's cache before a change. */
@@ -161,7 +165,10 @@ static bool bar_by_mode(const struct view *view, long number)
 	return fchmodat(view->dir, "d", number % 2 ? 0700 : 0755, 0) == 0;
 }
 
-/* The mode stays 0755, so only the ACL tells the difference. */
+/*
+ * Denies the user STRANGER access to "d" for an odd number, and allows it for
+ * an even one. The mode stays 0755, so only the ACL tells the difference.
+ */
 static bool bar_by_acl(const struct view *view, long number)
 {
 	const struct {
@@ -180,7 +187,7 @@ static bool bar_by_acl(const struct view *view, long number)
 					 sizeof(acl), 0) == 0);
 }
 
-/* --- looks --- */
+/* --- functions that read the number back --- */
 
 static long size_of(int dir, const char *path)
 {
@@ -252,7 +259,10 @@ static long open_and_read(const struct view *view)
 	return closed_well(fd, true) ? number : -1;
 }
 
-/* A plain load would raise SIGBUS once the mount is dead. */
+/*
+ * Reads the number from the mapping by a system call, because a plain load
+ * would raise SIGBUS once the mount is dead.
+ */
 static long read_mapping(const struct view *view)
 {
 	long number = 0;
@@ -299,7 +309,10 @@ static long is_listed(const struct view *view)
 	return is_in_listing(view->dir, ".", "new");
 }
 
-/* As `ls -l`: the attributes may come with the listing. */
+/*
+ * Lists "d" and then gets the size of "d/f", as `ls -l` does. The attributes
+ * may then come with the listing.
+ */
 static long listed_size(const struct view *view)
 {
 	return is_in_listing(view->dir, "d", "f") == 1 ? size_below(view) : -1;
@@ -314,7 +327,10 @@ static long link_target(const struct view *view)
 	return atol(target);
 }
 
-/* setfsuid() concerns only this thread. */
+/*
+ * Returns 1 if the user STRANGER gets EACCES for "d/f", 0 if the stat succeeds,
+ * and -1 for another error. setfsuid() affects only this thread.
+ */
 static long is_stranger_barred(const struct view *view)
 {
 	long barred;

@@ -1,5 +1,8 @@
-/* A small file tree behind fake_server.h: enough of storaged for paths, data
- * and directories. It counts what reaches it and can refuse writes. */
+/*
+ * A small file tree that answers the requests of fake_server.h: enough of
+ * storaged for paths, data and directories. It counts the requests, and can
+ * refuse writes.
+ */
 #ifndef RAFTFS_TESTS_UNIT_CLIENT_FAKE_TREE_H
 #define RAFTFS_TESTS_UNIT_CLIENT_FAKE_TREE_H
 
@@ -25,8 +28,11 @@ struct tree_inode {
 	int64_t mtime_ns;
 };
 
-/* Data that was sent ahead, for a later WRITE to name. Its receipt is its
- * number, counted from 1. */
+/*
+ * A deposit: file data that the client has sent ahead, for a later WRITE to
+ * refer to. The client gets the deposit's number, counted from 1, as its
+ * receipt.
+ */
 struct tree_stored {
 	uint8_t *data;
 	size_t bytes;
@@ -41,9 +47,11 @@ struct tree {
 	_Atomic int pins; /* number of OPENs minus RELEASEs */
 	_Atomic int setattrs;
 	_Atomic int requests;
-	/* If set, writes with may_wait get no answer. When the client asks to
-	 * end their wait, the server hangs up, so the client sends them
-	 * again. */
+	/*
+	 * If set, writes with the flag may_wait get no answer. When the client
+	 * then sends a request with awaits_streams, the server hangs up, so the
+	 * client sends the writes again.
+	 */
 	_Atomic bool holds_streams;
 	_Atomic uint32_t held_count;
 	_Atomic uint32_t refuse_writes; /* the error for writes, or 0 */
@@ -60,12 +68,19 @@ struct tree {
 	_Atomic bool hold_writes; /* writes block while this is set */
 	/* If not 0, the length of each append should be a multiple of this. */
 	_Atomic size_t record_bytes;
-	_Atomic int torn; /* appends that were no such multiple */
+	/* appends whose length was no multiple of record_bytes */
+	_Atomic int torn;
 	struct tree_stored stored[TREE_STORED];
 	uint16_t stored_count;
-	/* refuse data sent ahead, like an older node */
+	/*
+	 * If set, data that is sent ahead of its WRITE is refused, as by an
+	 * older node.
+	 */
 	_Atomic bool cannot_deposit;
-	/* This many further writes with receipts get NOT_STORED. */
+	/*
+	 * This many further writes that refer to data sent ahead fail with
+	 * NOT_STORED.
+	 */
 	_Atomic int forget_stored;
 };
 

@@ -16,8 +16,10 @@
 struct memkv;
 
 struct memkv *memkv_new(void);
-/* A faster form for the simulator. It returns no copies, and cannot abort a
- * transaction. */
+/*
+ * Like memkv_new(), but faster, for the simulator. This table returns no copies
+ * of keys and values, and cannot abort a transaction.
+ */
 struct memkv *memkv_new_plain(void);
 void memkv_free(struct memkv *memkv);
 

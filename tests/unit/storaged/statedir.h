@@ -1,4 +1,7 @@
-/* A state on disk for tests, fed with commands as the log would. */
+/*
+ * For tests: storaged's state in a temporary directory, to which commands are
+ * applied as if they came from the log.
+ */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_STATEDIR_H
 #define RAFTFS_TESTS_UNIT_STORAGED_STATEDIR_H
 
@@ -20,7 +23,8 @@ struct statedir {
 	uint64_t freed[16];
 	uint32_t freed_count;
 	uint64_t applied; /* the last applied index that was reported */
-	uint32_t busy; /* number of reports that a batch takes long */
+	/* How often the state has reported that applying a batch takes long. */
+	uint32_t busy;
 	uint32_t undone;
 };
 
@@ -45,10 +49,14 @@ enum rfs_err statedir_apply(struct statedir *d, struct command *command);
 /* Like statedir_apply(), but also commits. Returns the command's own result. */
 enum rfs_err statedir_do(struct statedir *d, struct command *command);
 
-/* Calls snapshots_copy() for the committed state. */
+/* Writes a whole copy of the committed state, by snapshots_copy(). */
 enum rfs_err statedir_copy(struct statedir *d, struct snapshot_meta *meta);
 
-/* These make a checkpoint, or a base, in the same way as the daemon. */
+/*
+ * Both save the state in the same way as the daemon. The first makes a
+ * checkpoint, which may hold only changes. The second makes a base, a whole
+ * copy of the state.
+ */
 void statedir_checkpoint(struct statedir *d);
 void statedir_base(struct statedir *d, struct snapshot_meta *meta);
 

@@ -1,5 +1,8 @@
-/* The catalog of the object store, for tests of the core: its invariants, and
- * random commands that mostly fit its state. */
+/*
+ * Test helpers for the catalog, the replicated records of what the object store
+ * holds. They check its invariants, and draw random commands that mostly fit
+ * its state.
+ */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_TESTCATALOG_H
 #define RAFTFS_TESTS_UNIT_STORAGED_TESTCATALOG_H
 
@@ -8,7 +11,10 @@
 
 #define TESTCATALOG_DATA_BYTES 256u
 
-/* Fails the test unless chunks, places, objects, sets and counts agree. */
+/*
+ * Fails the test unless the catalog's records agree with each other: chunks,
+ * their locations in objects, objects, sets and counts.
+ */
 void testcatalog_check(struct kv *kv);
 
 /* Fills in a random operation for command->op, which must be CATALOG or OBJECT.
@@ -16,8 +22,11 @@ void testcatalog_check(struct kv *kv);
 void testcatalog_draw(struct kv *kv, struct prng *prng, struct command *command,
 		      uint8_t data[TESTCATALOG_DATA_BYTES]);
 
-/* Fills in the next command on the shortest way to CATALOG_OFF, with node 1 as
- * the only member. Returns false if the object store is off. */
+/*
+ * Fills in the next command on the shortest way to turning the object store off
+ * (CATALOG_OFF), with node 1 as the only member. Returns false if it is off
+ * already.
+ */
 bool testcatalog_next_to_off(struct kv *kv, struct command *command);
 
 #endif

@@ -38,12 +38,15 @@ struct testfs {
 	size_t freed_count;
 	uint64_t changed[MACHINE_CHANGED_MAX];
 	size_t changed_count;
-	struct machine_effects effects; /* points into the entry's image */
+	/* The entry's effects. They point into the encoded entry. */
+	struct machine_effects effects;
 	size_t writes; /* number of puts and deletes */
 	size_t operations;
 };
 
-/* Returns a file system whose only entry has opened a session. */
+/*
+ * Returns a new file system. Its log has one entry, which has opened a session.
+ */
 struct testfs *testfs_new(void);
 
 /* Checks all invariants once more, and frees fs. */
@@ -87,17 +90,21 @@ enum rfs_err testfs_truncate(struct testfs *fs, uint64_t ino, uint64_t size);
 enum rfs_err testfs_open(struct testfs *fs, uint64_t ino);
 enum rfs_err testfs_release(struct testfs *fs, uint64_t ino);
 
-/* Saves the data as chunks of at most chunk_bytes each, and lists them in
- * command->pieces. The chunk ids come from a grant, which is made when
- * needed. */
+/*
+ * Saves the data as chunks of at most chunk_bytes each, and lists them in
+ * command->pieces. If no chunk ids are left, it first applies an entry that
+ * reserves more.
+ */
 void testfs_pieces(struct testfs *fs, struct command *command,
 		   const void *data, size_t bytes, size_t chunk_bytes);
 
 void testfs_sha256(const void *data, size_t bytes,
 		   uint8_t hash[COMMAND_HASH_BYTES]);
 
-/* These read the first of the two states. testfs_read() verifies the chunks,
- * and returns the number of bytes read. */
+/*
+ * These read the first of the two independent states that a testfs keeps.
+ * testfs_read() verifies the chunks, and returns the number of bytes read.
+ */
 enum rfs_err testfs_getattr(struct testfs *fs, uint64_t ino,
 			    struct inode *attr);
 enum rfs_err testfs_lookup(struct testfs *fs, uint64_t parent,
@@ -107,7 +114,7 @@ size_t testfs_read(struct testfs *fs, uint64_t ino, uint64_t offset,
 struct query_state testfs_state(struct testfs *fs);
 bool testfs_holds(const struct testfs *fs, uint64_t chunk);
 
-/* Begin and end a read on the first state. */
+/* Begin and end a read transaction on the first of the two states. */
 struct kv testfs_begin_read(struct testfs *fs);
 void testfs_end_read(struct testfs *fs);
 

@@ -1,7 +1,9 @@
-/* A cluster of whole storaged shells in one process and one loop, over a
- * simulated raftd. That has one log in memory, and commits an entry as soon as
- * it is proposed to the leader, unless a test says otherwise. Connections,
- * disks, TLS and clients are real. */
+/*
+ * For tests: a cluster of whole storaged daemons in one process and one event
+ * loop, over a simulated raftd. That raftd has one log in memory. It commits an
+ * entry as soon as it is proposed to the leader, unless a test says otherwise.
+ * Connections, disks, TLS and clients are real.
+ */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_TRIO_H
 #define RAFTFS_TESTS_UNIT_STORAGED_TRIO_H
 
@@ -26,7 +28,11 @@ struct trio_node {
 	void *clock_page;
 	struct conn *link; /* raftd's end of the link to storaged */
 	bool attached;
-	bool filling; /* the value in storaged's last LocalFilling */
+	/*
+	 * True if storaged last reported that it still fetches chunks
+	 * (LocalFilling).
+	 */
+	bool filling;
 	uint64_t next_index; /* the next log index to send to storaged */
 	uint64_t told_commit;
 	struct conn *client;
@@ -38,8 +44,10 @@ struct trio {
 	struct trio_node nodes[TRIO_NODES_MAX];
 	uint32_t count;
 	uint32_t leader; /* node id */
-	/* The membership that an attaching storaged is told, as for
-	 * trio_set_members(). If NULL, it is told none. */
+	/*
+	 * The membership that a storaged is told when it connects to raftd, in
+	 * the format of trio_set_members(). If NULL, it is told none.
+	 */
 	const char *roles;
 	uint64_t members_index;
 	struct {
@@ -57,25 +65,33 @@ struct trio {
 	/* Drop the messages that raftd relays between storageds. */
 	bool relays_lost;
 	uint32_t relays;
-	/* A command that the leader has inherited, and does not know to be
-	 * committed. It is committed at the limbo_reads-th request for a read
-	 * point. Earlier requests are refused. */
+	/*
+	 * A command that the leader has from an earlier leader, and does not
+	 * know to be committed. It is committed at the limbo_reads-th request
+	 * for a read index. Earlier requests are refused.
+	 */
 	struct {
 		uint8_t *data;
 		size_t bytes;
 	} limbo;
-	/* A test's copy of `reads`, to wait for the next read. */
+	/* A test can save `reads` here, to wait for the next read. */
 	uint32_t reads_before;
 	uint32_t limbo_reads;
-	/* A request for a read point gets no answer; storaged gets the command
-	 * in limbo instead. */
+	/*
+	 * If set, a request for a read index gets no answer. storaged is sent
+	 * the uncommitted command `limbo` instead.
+	 */
 	bool limbo_on_read;
 	int64_t lease_left_ns; /* duration of leases; 0 means an hour */
 	uint32_t proposals; /* proposals that the leader has seen */
-	uint32_t reads;	    /* requests for a read point, at any node */
+	uint32_t reads;	    /* requests for a read index, at any node */
 	/* The last answer a client got. */
 	DistributedFs__FileReply *reply;
-	bool is_pipelined; /* a new answer may replace an unread one */
+	/*
+	 * True if a new answer may replace one in `reply` that the test has not
+	 * read.
+	 */
+	bool is_pipelined;
 	uint64_t session;
 	uint64_t seq;
 	uint64_t next_id;
@@ -86,7 +102,7 @@ struct trio {
 struct trio *trio_new(uint32_t count);
 /* A cmocka setup: like trio_new(3), but node 3 has never run. */
 int trio_setup_unmet(void **state);
-/* Like trio_setup_unmet(), in a cluster that an earlier release has founded. */
+/* Like trio_setup_unmet(), in a cluster that an earlier release has created. */
 int trio_setup_old(void **state);
 void trio_free(struct trio *trio);
 
@@ -105,9 +121,12 @@ void trio_set_members(struct trio *trio, const char *roles);
  * storaged reads only its kind. */
 void trio_log_members(struct trio *trio);
 
-/* Makes node 1 lead by an inherited lease, with this command in limbo. The test
- * must set limbo_reads. Node 1's storaged gets the command only from
- * trio_send_limbo(), in a message of the given term. */
+/*
+ * Makes node 1 a new leader that reads under the previous leader's lease.
+ * `command` is an entry of that earlier leader which is not known to be
+ * committed. The test must set limbo_reads. Node 1's storaged gets the command
+ * only from trio_send_limbo(), in a message of the given term.
+ */
 void trio_inherit(struct trio *trio, const struct command *command);
 void trio_send_limbo(struct trio *trio, uint64_t term);
 

@@ -1,9 +1,11 @@
-/* A small world for the clock core: nodes, raw clocks, delays; no I/O.
+/*
+ * A small simulator for unit tests of the clock core: nodes, raw clocks and
+ * network delays, without I/O.
  *
  * The simulator defines true time. Each node's raw clock runs at its own rate,
- * within half of rho (max_rate_ppb) of the true rate, and may wander. Between
- * any two events, every published clock is compared with the truth: the
- * carrier's raw clock plus the epoch's offset.
+ * within half of max_rate_ppb of the true rate, and may wander. The true
+ * cluster time is the leader's raw clock plus an offset. Between any two
+ * events, every published clock is compared with it.
  */
 #ifndef RAFTFS_TESTS_UNIT_TIMESYNCD_MESH_H
 #define RAFTFS_TESTS_UNIT_TIMESYNCD_MESH_H
@@ -37,22 +39,27 @@ struct mesh_node {
 	uint32_t seen_disruptions;
 	int64_t seen_ns;
 	uint64_t requests;
-	struct carrier carrier; /* used only if mesh.ruled is set */
-	/* The worth of the host's clock. With EVIDENCE_ABSENT the node sends no
-	 * ballots. */
+	/* Chooses the leader; used only if mesh.ruled is set. */
+	struct carrier carrier;
+	/*
+	 * How far the host's wall clock can be trusted to tell the date. With
+	 * EVIDENCE_ABSENT the node does not vote on the date.
+	 */
 	enum evidence_worth worth;
 	int64_t ahead_ns; /* the host's clock minus mesh_date_ns() */
 	int64_t saved_ns;
 	bool has_utc;
 };
 
-/* One epoch of a mesh without elections. Its time is the raw clock of node
- * `index` plus offset_ns. */
+/*
+ * One epoch (one leader's time scale) among nodes that run without Raft. Its
+ * time is the raw clock of node `index` plus offset_ns.
+ */
 struct mesh_carried {
 	uint64_t epoch;
 	uint32_t index;
 	int64_t offset_ns;
-	/* its distance from the previous epoch when it began */
+	/* By how much the time jumped when this epoch began. */
 	int64_t step_ns;
 };
 
@@ -64,7 +71,8 @@ struct mesh_packet {
 	uint32_t from, to; /* indexes into mesh.nodes */
 	uint64_t number;
 	struct timesync_exchange exchange;
-	bool unsynced; /* in a request: its sender has no bound */
+	/* In a request: true if its sender has no usable time. */
+	bool unsynced;
 	bool has_ballot;
 	struct meshdate_ballot ballot;
 	/* In a reply: the number of the previous reply, and when that one
@@ -76,7 +84,10 @@ struct mesh_packet {
 	struct timesync_exchange told;
 };
 
-/* An exchange whose reply's departure time is sent with the next reply. */
+/*
+ * An exchange that is kept until the next reply, which reports the true
+ * departure time of this exchange's reply.
+ */
 struct mesh_told {
 	uint64_t number;
 	int64_t departed_ns; /* by the server's raw clock */
@@ -99,8 +110,10 @@ struct mesh {
 	bool cut[MESH_NODES_MAX][MESH_NODES_MAX];
 	int64_t delay_ns, jitter_ns, asymmetry_ns;
 	int64_t attack_ns; /* extra delay from index 0 to index 1 */
-	/* A reply leaves between half of this time and all of it after its
-	 * T3. */
+	/*
+	 * A reply really leaves later than its departure timestamp (T3), by
+	 * between half of this time and all of it.
+	 */
 	int64_t seal_ns;
 	/* The last reply that each server sent, as [server][asker]. */
 	struct mesh_told answered[MESH_NODES_MAX][MESH_NODES_MAX];
@@ -116,25 +129,35 @@ struct mesh {
 	bool tcp_is_random;
 	double loss;
 	int64_t lie_ns;
-	bool two_faced; /* liars tell nodes of odd index the opposite */
+	/* If set, lying nodes tell nodes of odd index the opposite error. */
+	bool two_faced;
 	/* Called with each line that a core reports, and its node id. May be
 	 * NULL. */
 	void (*told)(void *ctx, uint32_t id, const char *text);
 	void *told_ctx;
 	double wander_ppb; /* rates change by up to this, each second */
-	/* The timeline. */
+	/*
+	 * The true cluster time: the raw clock of `leader` plus
+	 * epoch_offset_ns.
+	 */
 	uint64_t epoch;
 	uint32_t leader; /* index into `nodes` */
 	int64_t epoch_offset_ns;
-	/* If set, there are no elections; the mesh rule of core/carrier.h
-	 * chooses the carrier. */
+	/*
+	 * If set, there are no Raft elections. The nodes choose by themselves
+	 * whose clock defines the time (core/carrier.h).
+	 */
 	bool ruled;
 	struct mesh_carried carried[MESH_CARRIED_MAX];
 	uint32_t carried_count;
 	int64_t look_ns; /* the next time at which carrier_step() runs */
 	/* Results. */
 	uint64_t checks, violations, steps_back;
-	bool quiet; /* violations are meant to happen: do not print them */
+	/*
+	 * Set it if the test expects wrong error bounds, so that they are not
+	 * printed.
+	 */
+	bool quiet;
 	int64_t worst_error_ns;
 };
 
@@ -151,10 +174,15 @@ void mesh_start_all(struct mesh *mesh);
  * and the node's own bit is included. */
 void mesh_list(struct mesh *mesh, uint32_t index, uint32_t mask);
 
-/* Begins the next epoch under a new leader, whose timeline continues from the
- * true cluster time. */
+/*
+ * Begins the next epoch under a new leader, whose clock continues the true
+ * cluster time without a jump.
+ */
 void mesh_elect(struct mesh *mesh, uint32_t leader);
-/* Nobody leads any more; the old timeline stays in force. */
+/*
+ * Tells the nodes that nobody leads any more. The last leader's clock still
+ * defines the time.
+ */
 void mesh_depose(struct mesh *mesh);
 
 /* The node's raw clock jumps by by_ns. If `told` is set, its core gets a
@@ -168,10 +196,12 @@ void mesh_run(struct mesh *mesh, int64_t for_ns);
 
 const struct timesync_clock *mesh_clock(const struct mesh *mesh,
 					uint32_t index);
-/* Returns true if the node is SYNCED in the present epoch, and has a bound
- * now. */
+/*
+ * Returns true if the node is SYNCED to the present leader's time, and its
+ * clock is usable now.
+ */
 bool mesh_is_synced(const struct mesh *mesh, uint32_t index);
-/* Half the width of the interval now; INT64_MAX when there is none. */
+/* Returns the node's error bound now; INT64_MAX if its clock is not usable. */
 int64_t mesh_bound_ns(const struct mesh *mesh, uint32_t index);
 /* The true date now. */
 int64_t mesh_date_ns(const struct mesh *mesh);
