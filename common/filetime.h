@@ -44,11 +44,11 @@
  */
 struct filetime {
 	int64_t shift_ns;
-	int64_t target_ns;
 	/*
 	 * shift_ns slews towards target_ns. Once `line` is in use (line.serial
 	 * is not 0), the two are equal.
 	 */
+	int64_t target_ns;
 	/* If `line` is in use: the log stamp at which the shift is shift_ns. */
 	int64_t ts_ns;
 	struct shiftline line;
@@ -133,8 +133,9 @@ RFS_MUST_USE enum rfs_err filetime_order_decode(struct bytes image,
 						struct filetime_order *order);
 
 /*
- * Returns the file time for the log stamp ts_ns. `time` is the state of the
- * shift at the stamp asof_ts_ns.
+ * Converts ts_ns, the time stamp of a log entry, to file time. File time is the
+ * stamp plus a slowly changing offset. `time` describes that offset as it was
+ * at the stamp asof_ts_ns.
  */
 int64_t filetime_at(struct filetime time, int64_t asof_ts_ns, int64_t ts_ns);
 

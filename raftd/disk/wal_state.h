@@ -4,9 +4,9 @@
 
 #include "raftd/disk/wal_format.h"
 
-/* Says for which entries a segment has the valid copies: from first_index up to
- * where the next segment's span begins. Earlier segments may still hold
- * truncated entries with these indexes. */
+/* The range of log indexes that are read from one segment file. The range
+ * begins at first_index, and ends where the next segment's range begins. An
+ * earlier segment may still hold discarded entries with the same indexes. */
 struct wal_span {
 	uint64_t first_index;
 	/* True if the segment has a WAL_RESET record, by which a snapshot

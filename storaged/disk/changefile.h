@@ -44,7 +44,8 @@ struct changefile_mark {
 struct changefile_note {
 	struct changefile_mark mark;
 	uint32_t meta_bytes;
-	uint8_t meta[CHANGEFILE_META_BYTES_MAX]; /* the state's meta record */
+	/* The file system's counters and settings (struct meta), encoded. */
+	uint8_t meta[CHANGEFILE_META_BYTES_MAX];
 };
 
 /*

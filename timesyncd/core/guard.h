@@ -2,11 +2,11 @@
  * may move ("steer") the estimate, and how far it may move in an hour.
  *
  * A delay in one direction moves an estimate by half of that delay, and shows
- * as a longer round trip. An exchange that is slower than three times the least
- * recent round trip plus 200 us does not steer. It still proves its interval,
- * which contains the whole delay. So an attacker can move an estimate only by
- * the least round trip plus 100 us, or must wait until the slow path has become
- * the usual one.
+ * as a longer round trip. An exchange does not steer if it is slower than three
+ * times the shortest recent round trip plus 200 us. It still proves its
+ * interval, which contains the whole delay. So an attacker can move an estimate
+ * only by the shortest round trip plus 100 us, or must wait until the slow path
+ * has become the usual one.
  *
  * TCP's round trips to the same node, as the kernel sees them, reveal an
  * attacker who waits or was there from the start. TCP and time packets take the

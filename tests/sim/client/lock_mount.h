@@ -78,9 +78,9 @@ void lock_mount_write(struct lock_mount *mount, uint32_t change);
 bool lock_mount_has_dirty(const struct lock_mount *mount, uint32_t file);
 
 /*
- * Accepts a change of LOCK_GUARDED_FILE, and sends it later, as -o commit does.
- * `fence` is the session of the lock that the change relies on. Returns false
- * if the caller must send the change instead.
+ * Queues a change of LOCK_GUARDED_FILE, to send it later, like a mount that
+ * delays its writes. `fence` is the session of the lock that the change relies
+ * on. Returns false if the caller must send the change instead.
  */
 bool lock_mount_defer(struct lock_mount *mount, uint32_t change,
 		      uint64_t fence);
