@@ -25,8 +25,9 @@
  */
 #define SHIFTLINE_LEAD_NS      (128 * NS_PER_SEC)
 /*
- * How far the shift's rate may be from the middle of its band, the range of
- * 1000 ppm in which it stays between steps.
+ * The shift is cluster time minus a log entry's timestamp. Its rate of change
+ * stays within this distance of a fixed middle value. Only an abrupt correction
+ * (a step) moves that middle value.
  */
 #define SHIFTLINE_RATE_MAX_PPB 500000
 #define SHIFTLINE_STEEPEST_PPB 250000000
@@ -43,8 +44,8 @@ struct shiftline {
 	/* Counts the changes of the line; 0 before the first. */
 	uint32_t serial;
 	/*
-	 * Counts the "steps": changes that broke what the earlier line
-	 * predicted, such as a jump of the shift.
+	 * Counts the "steps". A step is a change of the function that
+	 * contradicts what was guaranteed before, such as a jump of the shift.
 	 */
 	uint32_t steps;
 	int64_t origin_ts_ns;
@@ -69,11 +70,11 @@ struct shiftline_guarantee {
 };
 
 /*
- * A mark in a struct shiftline that says that the administrator has set the
- * date. It is encoded as a segment of zero length, whose rate differs from the
- * line's last rate by the value of this enum. Such a segment changes no value
- * of the line, so releases that do not know the mark still apply it and pass it
- * on.
+ * A mark that says that the administrator has set the date. It is stored in a
+ * struct shiftline, a piecewise linear function, as a segment of zero length.
+ * That segment's rate differs from the last segment's rate by the value of this
+ * enum. Such a segment changes no value of the function, so releases that do
+ * not know the mark still apply it and pass it on.
  */
 enum shiftline_word {
 	SHIFTLINE_WORD_NONE = 0,
@@ -95,8 +96,9 @@ enum shiftline_word shiftline_word(const struct shiftline *line);
 int32_t shiftline_mark_ppb(int32_t last_ppb, enum shiftline_word word);
 
 /*
- * These two return the shift and its rate at the log stamp ts_ns. Before
- * origin_ts_ns, they return the values at the origin.
+ * These two return the shift (cluster time minus log stamp), and its rate of
+ * change, at the log stamp ts_ns. Before origin_ts_ns, they return the values
+ * at the origin.
  */
 int64_t shiftline_at(const struct shiftline *line, int64_t ts_ns);
 int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns);

@@ -20,8 +20,9 @@
 #define UNDO_POINT_NAME_BYTES 48
 
 /*
- * The lifetime of an undo point. The data that an undo point keeps counts for
- * no quota, so this limit and the next two apply to all owners except root.
+ * The lifetime of an undo point. This limit and the next two are needed because
+ * an undo point's data counts for no quota. They apply to all owners except
+ * root.
  */
 #define UNDO_POINT_LIFE_NS (3600 * NS_PER_SEC)
 /* An undo point that is older than this cannot be prolonged. */

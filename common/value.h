@@ -67,9 +67,12 @@ bool value_refuse(const char *format, ...)
 const char *value_format_duration(int64_t ns, char text[VALUE_TEXT_BYTES]);
 const char *value_format_size(uint64_t bytes, char text[VALUE_TEXT_BYTES]);
 
-/* Normalizes the path of a directory of the tree: each name after one slash,
- * without ".". The root is "". Returns false, and leaves `path` undefined, if
- * the path has a "..", or is not shorter than `bytes` - 1. */
+/*
+ * Normalizes the path of a directory in the cluster's file tree. In the result,
+ * exactly one slash precedes each name, and "." is dropped. The root is "".
+ * Returns false, and leaves `path` undefined, if the path has a "..", or is not
+ * shorter than `bytes` - 1.
+ */
 bool value_path(const char *text, char *path, size_t bytes);
 
 #endif

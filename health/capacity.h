@@ -9,8 +9,10 @@
 
 #define CAPACITY_OUTLOOK_BYTES 96
 
-/* Returns the used share of the disk in percent. The node's reserve counts as
- * used, so writes fail at 100. */
+/*
+ * Returns the used share of the disk in percent. The space that the node must
+ * keep free (its reserve) counts as used, so writes fail at 100.
+ */
 double capacity_percent(const DistributedFs__DiskSupply *supply);
 
 /* Returns the free bytes on the node's disk that has the smallest free

@@ -20,8 +20,9 @@ checks_of_node checks_peers, checks_links, checks_link_flaws, checks_time_links;
 
 /*
  * checks_clones.c: cloned machines, which claim to be an existing node.
- * checks_own_clone() returns true if only one node was asked, and that node is
- * a clone. In that case it has written the whole result of the health check.
+ * checks_own_clone() returns true if only one node was asked for its status,
+ * and that node is a clone. The function has then filled in the whole result of
+ * the health check.
  */
 checks_of_node checks_clones;
 bool checks_own_clone(struct findings *found);

@@ -51,8 +51,9 @@ struct collect_node {
 	 */
 	bool reported;
 	/*
-	 * The errors of the questions to this node's raftd and storaged, as the
-	 * message NodeReport gives them. They are set only if `reported`.
+	 * If `reported` is set, another node has asked this node's raftd and
+	 * storaged for their status. These fields say how those two questions
+	 * ended (NodeReport.err).
 	 */
 	enum rfs_err raft_err;
 	enum rfs_err storage_err;
@@ -66,8 +67,8 @@ struct collect_nodes {
 	int64_t wall_ns; /* this host's wall clock when the nodes were asked */
 	bool detailed;	 /* ask for clients and processes too */
 	/*
-	 * The question about the load of clients. It is sent with the status
-	 * requests if `detailed` is set. May be NULL.
+	 * Asks the daemons how much load their clients cause. It is sent with
+	 * the status requests if `detailed` is set. May be NULL.
 	 */
 	DistributedFs__LoadQuestion *load;
 };
@@ -129,8 +130,9 @@ bool collect_is_alone(const struct collect_nodes *nodes);
 const struct collect_node *collect_named(const struct collect_nodes *nodes,
 					 const char *name);
 /*
- * Returns true if the daemon is ready, and no question to it has timed out. It
- * is for a node whose status came by way of another node (node->reported).
+ * Returns true if the node's daemon is ready, and no question to that daemon
+ * has timed out. Use it only for a node whose status was passed on by another
+ * node (node->reported).
  */
 bool collect_works(const struct collect_node *node, const char *daemon);
 void collect_nodes_free(struct collect_nodes *nodes);

@@ -24,7 +24,7 @@ enum metrics_source {
 	METRICS_TREE,
 	METRICS_QUOTA_GROUP, /* adds kind= */
 	METRICS_QUOTA,	     /* adds kind= and id= */
-	METRICS_OBJECTS,     /* only while the object store is not off */
+	METRICS_OBJECTS,     /* only while an object store is in use */
 	METRICS_CLOCK_ACTIVITY,
 	METRICS_RAFT_ACTIVITY,
 	METRICS_STORAGE_ACTIVITY,

@@ -31,8 +31,9 @@ struct verdict_fault {
 	 * at its far end. */
 	char node[CONFIG_NAME_MAX];
 	/*
-	 * The part of the node that has the fault: a daemon such as "raftd", or
-	 * for a link its near end, such as "n1 raftd". It may be "".
+	 * The part of the node that has the fault: a daemon such as "raftd".
+	 * For a link, the node and daemon that report the fault, such as "n1
+	 * raftd". It may be "".
 	 */
 	char part[VERDICT_PART_MAX];
 	bool muted;
@@ -82,8 +83,15 @@ struct verdict {
 	struct roles_witnesses witnesses;
 	/* During an upgrade, which node runs which version; otherwise "". */
 	char versions[RELEASES_TEXT_MAX];
-	uint32_t cluster_version; /* 0 if no node reports it */
-	/* The members that hold back the next cluster version, as text. */
+	/*
+	 * The version of the log's format that the cluster uses; 0 if no node
+	 * reports it.
+	 */
+	uint32_t cluster_version;
+	/*
+	 * The members that must be upgraded before cluster_version can rise, as
+	 * text.
+	 */
 	char version_awaits[RELEASES_TEXT_MAX];
 	/*
 	 * The faults found. A fault is listed before the faults that it causes.

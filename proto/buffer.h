@@ -30,8 +30,11 @@ void buffer_fini(struct buffer *b);
  * the caller can then keep these bytes without copying them.
  */
 void *buffer_spent_block(const struct buffer *b, size_t bytes);
-/* Like buffer_spent_block(), for the time when more_bytes further bytes have
- * arrived. Also returns NULL if those would not fit without moving the data. */
+/*
+ * Like buffer_spent_block(), but looks ahead. It assumes that more_bytes
+ * further bytes will be appended, and that all bytes will then be consumed.
+ * Also returns NULL if the further bytes would not fit without moving the data.
+ */
 void *buffer_final_block(const struct buffer *b, size_t more_bytes);
 
 static inline size_t buffer_bytes(const struct buffer *b)

@@ -155,13 +155,17 @@ RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
 					   enum frame_type type,
 					   const ProtobufCMessage *message);
 
-/* From now on, the kernel holds at most about 256 KiB that it has not sent. */
+/*
+ * From now on, the socket's send buffer in the kernel holds at most about 256
+ * KiB of unsent data.
+ */
 void conn_limit_unsent(struct conn *conn);
 
 /*
- * From now on, bulk frames from conn_send_lent() have a low priority: other
- * frames overtake them until their sending has begun. Their `loan` must not be
- * empty. This has no effect on a unix socket.
+ * From now on, frames from conn_send_lent() have a low priority. Other frames
+ * overtake such a frame until its sending has begun. Each call of
+ * conn_send_lent() must then pass a `loan` with data. This has no effect on a
+ * unix socket.
  */
 void conn_defer_loans(struct conn *conn);
 

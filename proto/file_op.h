@@ -45,8 +45,8 @@ enum file_op_trait {
 	/*
 	 * The op passes through the node's fair queue, in which users take
 	 * turns to make changes. Such an op must not wait for another request.
-	 * This excludes a file lock, which may wait until another client
-	 * returns its rights to the file.
+	 * So the op that locks a file lacks this trait: it may have to wait
+	 * until another client returns its rights to the file.
 	 */
 	FILE_OP_QUEUED = 1 << 3,
 
@@ -59,14 +59,11 @@ enum file_op_trait {
 	FILE_OP_REMOTE = 1 << 4,
 	/* The op is refused if the remote client has read-only access. */
 	FILE_OP_REMOTE_WRITES = 1 << 5,
-	FILE_OP_ON_OPEN_FILE =
-		1 << 6, /* A mount sends the op only for an open file. */
-	FILE_OP_ON_DELEGATION =
-		/*
-		 * `target_ino` is no inode, but the number of a delegation (a
-		 * client's exclusive right).
-		 */
-		1 << 7,
+	/* A mount sends the op only for an open file. */
+	FILE_OP_ON_OPEN_FILE = 1 << 6,
+	/* `target_ino` is no inode, but the number of a delegation: a client's
+	 * exclusive right to change some directories. */
+	FILE_OP_ON_DELEGATION = 1 << 7,
 };
 
 enum file_op_class file_op_class(DistributedFs__FileOp op);

@@ -50,7 +50,8 @@ enum frame_type {
 	FRAME_LOCAL_RESTORE,
 	FRAME_LOCAL_RESTORE_DONE,
 	FRAME_LOCAL_MEMBERS = 212,
-	FRAME_LOCAL_PING, /* peer.proto: Ping. Does storaged answer? */
+	/* Tests whether storaged answers. The body is peer.proto's Ping. */
+	FRAME_LOCAL_PING,
 	FRAME_LOCAL_PONG,
 	FRAME_LOCAL_FILLING,
 	FRAME_LOCAL_HAND_OVER = 230,
@@ -87,8 +88,10 @@ enum frame_type {
 	/* control.proto: raftfs(1) to any daemon */
 	FRAME_CONTROL_REQUEST = 500,
 	FRAME_CONTROL_REPLY,
-	/* objects.proto: storaged to objectd */
-	/* a PUT also carries a descriptor of the data */
+	/*
+	 * objects.proto: storaged to objectd. A PUT request also carries a file
+	 * descriptor with the data.
+	 */
 	FRAME_OBJECT_REQUEST = 700,
 	FRAME_OBJECT_REPLY,
 	/* relay.proto: storaged to storaged by way of their raftds */

@@ -23,12 +23,15 @@
 
 /*
  * The kinds of descriptor that the supervisor sends. The brackets say which
- * daemons receive one, and when. A descriptor that depends on a daemon which
- * starts later comes after HANDOUT_START. This applies to raftd's first LINK
- * and timesyncd's first CONS_READER.
+ * daemons receive one, and when.
+ *
+ * A descriptor may depend on a daemon that starts later than the receiver. It
+ * then comes after HANDOUT_START. This applies to the first HANDOUT_LINK for
+ * raftd, and to the first HANDOUT_CONS_READER for timesyncd.
  */
 enum handout_kind {
-	HANDOUT_CONFIG = 1,	/* [all, first] raftfs.conf, validated, read-only */
+	/* [all, first] raftfs.conf, validated, read-only */
+	HANDOUT_CONFIG = 1,
 	/*
 	 * [timesyncd, start] The shared memory in which timesyncd publishes the
 	 * clock. timesyncd maps it, and then seals it.
@@ -57,13 +60,15 @@ enum handout_kind {
 	/* [all] Ends the first batch of handouts. It has no descriptor. */
 	HANDOUT_START,
 	/*
-	 * [timesyncd; once the BPF probes measure, and at each later start]
-	 * TCP's round-trip times, read-only (bpf/path_rtt.h).
+	 * [timesyncd; once the BPF probes work, and whenever timesyncd starts
+	 * after that] The round-trip times of TCP connections, as those probes
+	 * measure them; read-only (bpf/path_rtt.h).
 	 */
 	HANDOUT_PATHS,
 	/*
-	 * [raftd, start] The configuration as in HANDOUT_CONFIG, but with the
-	 * nodes that raftfs.conf lists, not those of members.conf.
+	 * [raftd, start] The configuration, with the nodes as they are written
+	 * in raftfs.conf. In HANDOUT_CONFIG, the present members from
+	 * members.conf replace those nodes.
 	 */
 	HANDOUT_WRITTEN,
 	/*
@@ -77,9 +82,12 @@ enum handout_kind {
 	 * HANDOUT_SHIFT_WRITER, for reading.
 	 */
 	HANDOUT_SHIFT_READER,
-	HANDOUT_STATUS = 20,	/* [raftd, storaged; when a daemon's state changes]
-				 * the supervisor's status for other nodes:
-				 * SupervisorStatus of control.proto, read-only */
+	/*
+	 * [raftd, storaged; when a daemon's state changes] The supervisor's
+	 * status, to be passed on to other nodes: SupervisorStatus of
+	 * control.proto, read-only.
+	 */
+	HANDOUT_STATUS = 20,
 	/*
 	 * [all; at the start and at each change] The addresses that the
 	 * configured host names resolve to, if there are such names

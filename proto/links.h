@@ -66,7 +66,10 @@ struct link {
 	enum rfs_err failed;  /* how the last attempt to dial ended */
 	int64_t ready_raw_ns; /* when `ready` last changed */
 	bool on_fallback;     /* `out` goes to the fallback address */
-	/* The link has been ready at node.address at least once. */
+	/*
+	 * True once the peer has answered at node.address. Its second
+	 * (fallback) address is then no longer dialled.
+	 */
 	bool proven;
 	/*
 	 * The address at which the peer says that it listens
@@ -101,7 +104,8 @@ struct inbound {
 	 */
 	struct seat_claim claim;
 	/*
-	 * bytes of the requests that are still being answered (inbound_hold())
+	 * The total size of the requests on this connection that are not
+	 * answered yet (inbound_hold()).
 	 */
 	size_t held_bytes;
 	unsigned int holds;
@@ -185,17 +189,20 @@ void links_set_fallbacks(struct links *links,
 			 const struct config_members *nodes);
 
 /*
- * Returns this node's description for its hello messages. It has the fallback
- * address (links_set_fallbacks()) if the node listens there.
+ * Returns this node's description for its hello messages. If the node listens
+ * at its second address (links_set_fallbacks()), the description has that
+ * address.
  */
 const struct config_node *links_own_place(const struct links *links);
 
 /*
- * Records `place`, the address at which the peer's hello says that the peer
- * listens. both_moved means that the peer has reached this node at this node's
- * fallback address. In that case `place` becomes the peer's fallback address.
- * Otherwise the peer could be a cloned machine, so `place` only appears in the
- * status.
+ * Records `place`, the address at which the peer listens according to its
+ * hello.
+ *
+ * Pass both_moved if the peer has reached this node at this node's second
+ * (fallback) address. `place` then becomes the second address at which the peer
+ * is dialled. Otherwise the peer could be a cloned machine, so `place` only
+ * appears in the status.
  */
 void link_learn_place(struct link *link, const struct config_node *place,
 		      bool both_moved);
@@ -237,9 +244,9 @@ bool link_is_full(const struct link *link);
 bool link_loses_packets(const struct link *link);
 
 /*
- * Returns true if the peer is sending bulk data on a connection that it has
- * dialled. That is so if a large frame has partly arrived, or if received bytes
- * are still counted by inbound_hold().
+ * Returns true if the peer is sending bulk data on a connection that the peer
+ * has dialled. That is so if a large frame has partly arrived, or if requests
+ * with data still wait for their answers (inbound_hold()).
  */
 bool link_is_pushing(const struct link *link);
 

@@ -37,9 +37,10 @@
 	"disk images; mount or connect again"
 
 /*
- * A special number in a roll call, the message by which a node asks its clients
- * about their files. The node sends it before it first refuses a client's
- * connection for one of the two reasons above.
+ * A special value of FileReply.roll_call. That field normally asks a client to
+ * report its files. A node sends this value before it first refuses a connected
+ * client for one of the two reasons above. A mount of an older release then
+ * renews its session at once, is refused, and stops.
  */
 #define REFUSALS_ROLL_CALL UINT64_MAX
 

@@ -37,9 +37,9 @@ request_session_ms(const DistributedFs__FileRequest *request)
 }
 
 /*
- * OP_SETTLE: the log index up to which the client has handled the removals of
- * files. The client has asked the cluster to keep (pinned) each such file that
- * it still has open.
+ * OP_SETTLE: the client has seen all removals of files up to this log index. If
+ * it still has such a file open, it has already asked the cluster to keep that
+ * file.
  */
 static inline void
 request_set_settled_index(DistributedFs__FileRequest *request,
@@ -124,7 +124,10 @@ request_parts_before(const DistributedFs__FileRequest *request)
  * that it makes locally and sends later.
  */
 struct request_need {
-	/* The quota's number; if the request has flag 1, a uid. */
+	/*
+	 * The quota's number. If the request's `flags` is 1, this is a uid
+	 * instead, and names that user's quota.
+	 */
 	uint64_t quota;
 	uint64_t bytes;
 	uint64_t files;
@@ -210,15 +213,16 @@ request_watch(const DistributedFs__FileRequest *request)
 #define REQUEST_STOPS_TEXT_BYTES 384u /* the most bytes of each text */
 
 /*
- * A mount that fails after losing changes reports a reason as text. In that
- * text, these words begin the sentence about the unsent files that the mount
- * has saved.
+ * A mount that fails after losing changes reports the reason as text. That text
+ * may also say where the mount has saved the files that it could not send.
+ * These words begin that part of the text.
  */
 #define REQUEST_STOPS_UNSENT "; its unsent files "
 
 /*
- * The flags of REPORT_STOPS, a mount's report that it has lost changes. If the
- * whole mount fails with EIO, the value says how to repair the mount.
+ * Values for the field `flags` of REPORT_STOPS, a mount's report that it has
+ * lost changes. If the whole mount fails with EIO, the value selects the advice
+ * on how to repair the mount.
  */
 enum request_repair {
 	REQUEST_REPAIR_NONE = 0, /* the mount as a whole still works */

@@ -60,7 +60,7 @@
 #define SCHEDULES_DAMAGED "a file of the newest chain is damaged or missing"
 #define SCHEDULES_INCOMPLETE                                                   \
 	"some files cannot be read; the others are in incomplete.tar"
-/* Several of the failure texts begin with these words. */
+/* Several texts for Schedules.backup_failure begin with these words. */
 #define SCHEDULES_DISK_FULL "the disk is full"
 #define SCHEDULES_ROOT_FULL                                                    \
 	"a full backup would leave less than a tenth of the root disk free"

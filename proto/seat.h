@@ -42,8 +42,11 @@ struct seat_claim {
 struct seat_rival {
 	struct seat_claim claim;
 	int64_t until_raw_ns; /* when the rival is forgotten */
-	/* The value of checks_sent after this rival's first refusal. Each
-	 * refusal sends one check to the accepted process. */
+	/*
+	 * Each refusal of a process sends a numbered check to the process that
+	 * was accepted as the peer, to see whether that one still runs. This is
+	 * the number of the check for this rival's first refusal.
+	 */
 	uint64_t check;
 	bool is_clone;
 };

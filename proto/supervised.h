@@ -1,10 +1,11 @@
-/* A daemon's end of the supervisor's channel (handout.h): the configuration,
- * the pages and links that belong to this daemon, and the end of the
- * supervisor.
+/*
+ * A daemon's end of the channel from the supervisor (handout.h). Over it, the
+ * daemon gets its configuration, shared memory and sockets, and notices when
+ * the supervisor ends. The message START ends the first batch.
  *
- *	supervised_begin()	waits for START and returns the configuration
- *	supervised_attend()	gives what came before START to the daemon
- *	supervised_watch()	gives it what comes later, from the loop
+ * supervised_begin() waits for START, and returns the configuration.
+ * supervised_attend() gives the daemon the descriptors that came before START.
+ * supervised_watch() passes on later ones, from the event loop.
  */
 #ifndef RAFTFS_PROTO_SUPERVISED_H
 #define RAFTFS_PROTO_SUPERVISED_H
@@ -39,22 +40,26 @@ struct supervised {
 	const struct config *config; /* the one in force; borrowed */
 	const struct supervised_events *events;
 	void *ctx;
+	/* What the supervisor handed over before its START message. */
 	struct {
 		struct handout handout;
 		int fd;
-		/* What the supervisor handed over before its START message. */
 	} early[SUPERVISED_EARLY_MAX];
 	unsigned int early_count;
-	uint64_t config_generation; /* of the last reload */
+	/* the number of the last reload of the configuration */
+	uint64_t config_generation;
 	ev_io channel;
 };
 
 /* Whether a supervisor started this process. */
 bool supervised_is(void);
 
-/* All that raftd and storaged do before they open their data: harden the
- * process, supervised_begin(), load the key, and lock data_dir for this role
- * until the process ends. Errors are logged. */
+/*
+ * Prepares raftd or storaged for opening its data. It hardens the process,
+ * calls supervised_begin(), and loads the node's key. It also locks data_dir
+ * against a second daemon named `role`, until the process ends. Errors are
+ * logged.
+ */
 RFS_MUST_USE enum rfs_err supervised_start(struct supervised *supervised,
 					   const char *role,
 					   struct config *config,

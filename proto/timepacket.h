@@ -56,7 +56,7 @@ struct timepacket_head {
 	uint32_t to;	     /* at 12; the receiver's node id */
 	uint8_t from_boot[TIMEPACKET_BOOT_BYTES]; /* at 16 */
 	uint8_t to_boot[TIMEPACKET_BOOT_BYTES];	  /* at 32; zeros if unknown */
-	/* At 48; counts the packets of the sender's boot. */
+	/* At 48; counts the packets sent since the sender's boot. */
 	uint64_t counter;
 	uint64_t nonce;				  /* at 56 */
 	/* At 64 come eight zero bytes, and then the body. */
@@ -65,10 +65,12 @@ struct timepacket_head {
 void timepacket_head_encode(const struct timepacket_head *head,
 			    uint8_t packet[TIMEPACKET_BYTES]);
 
-/* Decodes only the header, and checks neither kind nor size. Packets of time
- * followers need that: they have kinds 9 to 15 and another size
- * (timesyncd/tiers/tierpacket.h). Returns INVALID for a wrong magic, and
- * VERSION for another version. */
+/*
+ * Decodes only the header, and checks neither kind nor size. This is for the
+ * packets of hosts that only follow the cluster's clock. Those have kinds 9 to
+ * 15 and another size (timesyncd/tiers/tierpacket.h). Returns INVALID for a
+ * wrong magic, and VERSION for another version.
+ */
 RFS_MUST_USE enum rfs_err
 timepacket_head_read(const uint8_t packet[TIMEPACKET_BODY_AT],
 		     struct timepacket_head *head);

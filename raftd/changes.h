@@ -1,8 +1,10 @@
-/* Applies a change of members in a safe order:
+/*
+ * Passes on a change of the cluster's members, in two stages.
  *
- *	at once, committed or not: to the roster, the links to peers, storaged
- *	once it is committed and on this disk: to members.conf and the
- *	supervisor, which tells the other daemons of this node
+ * The list of peers (the roster), the links to the peers and storaged get the
+ * change at once, committed or not. The file members.conf gets it only when it
+ * is committed and on this node's disk. The supervisor is then told too, and
+ * tells the other daemons of this node.
  *
  * So members.conf never names members that this node's own log would not name
  * after a crash.
@@ -43,8 +45,11 @@ struct changes {
 	 * if no peer did. This node's own log may lack that entry. */
 	uint64_t removed_index;
 	bool forgotten; /* a peer reported that this node has lost its log */
-	/* True once this node has found that it is a founder which lost its
-	 * disk, and has told its peers so by new hellos. */
+	/*
+	 * True once this node has found that it is one of the cluster's first
+	 * nodes, and has lost its disk. It has then reconnected to its peers to
+	 * tell them so.
+	 */
 	bool shut_out;
 };
 
@@ -79,9 +84,12 @@ const char *changes_standing(const struct raft_view *view);
 const char *changes_why(const struct changes *changes,
 			const struct raft_view *view);
 
-/* Returns true if this node had a log and has lost it: it is a founder with an
- * empty disk in a cluster that has begun, or a joiner that peers know as a
- * voter. */
+/*
+ * Returns true if this node had a log and has lost it. There are two cases. One
+ * of the cluster's first nodes has an empty disk, although the cluster has
+ * begun. Or a node tries to join, although its peers already know it as a
+ * voter.
+ */
 bool changes_has_lost_log(const struct changes *changes,
 			  const struct raft_view *view);
 

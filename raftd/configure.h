@@ -1,7 +1,9 @@
-/* Lists and changes the members for raftfs(1).
+/*
+ * Lists and changes the members for raftfs(1).
  *
  * The core decides whether a change may be made. This module translates the
- * request, and adds the names and numbers to a refusal that an operator needs.
+ * request. If the core refuses, this module adds the names and numbers that an
+ * operator needs to understand the reason.
  */
 #ifndef RAFTFS_RAFTD_CONFIGURE_H
 #define RAFTFS_RAFTD_CONFIGURE_H
@@ -23,10 +25,12 @@ RFS_MUST_USE enum rfs_err
 configure_change(struct loop *loop, const DistributedFs__MemberChange *change,
 		 DistributedFs__ControlReply *reply);
 
-/* A witness is a node that keeps few or no copies of file data. An
- * administrator may excuse a witness, which then counts as holding data without
- * a copy. On the leader, this call ends that excuse once the data nodes are
- * well again. Call it often. */
+/*
+ * A witness is a node that keeps few or no copies of file data. An
+ * administrator may excuse a witness: writes then count it as having a copy,
+ * although it stores none. On the leader, this call ends that excuse once the
+ * nodes that keep file data work again. Call it often.
+ */
 void configure_end_excuse(struct loop *loop);
 
 #endif

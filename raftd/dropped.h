@@ -31,9 +31,11 @@ void dropped_load(const char *dir, struct dropped *dropped);
 void dropped_note(const char *dir, struct dropped *dropped, uint64_t index,
 		  uint32_t leader);
 
-/* Stores in the hard state that the next start must discard the log, and exits.
- * state.floor must be the core's contradicted_floor: the entry that the new log
- * must reach before this node stands for election. */
+/*
+ * Stores in the hard state that the next start must discard the log, and exits.
+ * The caller must set state.floor to raft_effects.contradicted_floor. The new
+ * log must reach that entry before this node stands for election.
+ */
 void dropped_give_up_log(struct hardstate_file *file, struct hardstate state)
 	__attribute__((noreturn));
 

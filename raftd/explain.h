@@ -1,4 +1,7 @@
-/* Explains the values in force, in sentences for people. */
+/*
+ * Explains in sentences, for `raftfs status`, why the election timeout, the
+ * heartbeat interval and the leases have their present values.
+ */
 #ifndef RAFTFS_RAFTD_EXPLAIN_H
 #define RAFTFS_RAFTD_EXPLAIN_H
 

@@ -1,5 +1,8 @@
-/* The hello between two raftds: which peer may stay, and what a refused one is told.
- * Pure: no I/O, no clock. */
+/*
+ * The hello, the first message between two raftds. This module decides whether
+ * a peer may stay connected, and what a refused peer is told. Pure: no I/O, no
+ * clock.
+ */
 #ifndef RAFTFS_RAFTD_GREETING_H
 #define RAFTFS_RAFTD_GREETING_H
 
@@ -27,7 +30,7 @@ struct greeting {
 	uint64_t removed_index;
 	/* The peer is a voter that has lost its log and its votes. */
 	bool forgotten;
-	const char *code; /* of a refusal: REFUSALS_CODE_* */
+	const char *code; /* the REFUSALS_CODE_* of a refusal */
 	char why[GREETING_WHY_MAX]; /* the reason of a refusal, or "" */
 };
 

@@ -21,8 +21,10 @@
 /* The inputs that struct raft_view does not have. */
 struct lag_facts {
 	uint64_t applied_index;
-	/* The leader's log is not known to have what storaged has applied, so
-	 * reads are refused. */
+	/*
+	 * True if storaged has applied entries that the leader's log is not
+	 * known to contain. Reads are then refused.
+	 */
 	bool in_doubt;
 	/* How many requests for a read index were granted, and refused, since
 	 * the start. */
@@ -31,8 +33,11 @@ struct lag_facts {
 	uint64_t base_bytes; /* about the size of a snapshot */
 	/* The bytes of a snapshot that each peer of the view has received. */
 	uint64_t base_sent_bytes[RAFT_PEERS_MAX];
-	/* For each peer of the view, a running count of the bytes that its host
-	 * has acknowledged while more entries were queued. */
+	/*
+	 * For each peer of the view, a running count of the bytes that TCP has
+	 * delivered to it. Bytes count only while more entries are queued for
+	 * the peer, so the count shows the link's rate.
+	 */
 	uint64_t carried_bytes[RAFT_PEERS_MAX];
 };
 
@@ -45,8 +50,11 @@ struct lag_gauge {
 	int64_t stalled_ns;
 	uint64_t behind_bytes;
 	uint64_t bytes_per_sec; /* the consumer's rate; 0 if not measured */
-	/* The node is a witness that is silent or too far behind, so writers
-	 * are not slowed down for it. */
+	/*
+	 * The node is a witness (a voter without file data) that is silent or
+	 * too far behind. Writers are normally slowed down so that a witness
+	 * keeps up, but not for this one.
+	 */
 	bool is_away;
 	/* The bytes that the node's host has received since the node last
 	 * stored an entry. They count as progress, because a large entry takes
@@ -61,13 +69,17 @@ struct lag_gauge {
 	/* The time over which bytes_per_sec is averaged; 0 if that rate is only
 	 * a lower bound. */
 	int64_t measured_ns;
-	/* The consumer's goal is to take all that it lacked when it reached its
-	 * previous goal. goal_bytes is what is left of that, and goal_raw_ns is
-	 * when the goal was set. */
+	/*
+	 * Catching up is measured in stages. The goal of a stage is to take all
+	 * the bytes that the consumer lacked when the stage began, at
+	 * goal_raw_ns. goal_bytes is what is left of them.
+	 */
 	uint64_t goal_bytes;
 	int64_t goal_raw_ns;
-	/* Raw time at which the consumer last reached a goal within a second,
-	 * or lacked nothing. */
+	/*
+	 * Raw time at which the consumer was last up to date: it lacked
+	 * nothing, or finished a stage within a second.
+	 */
 	int64_t current_raw_ns;
 	/* Calls of lag_note() that found progress since current_raw_ns. */
 	uint64_t step_count;
@@ -77,8 +89,10 @@ struct lag_gauge {
 struct lag {
 	struct lag_facts facts;
 	uint64_t term;
-	/* The payload bytes of the log up to some earlier commit indexes,
-	 * ascending. They give the size of entries that have left the memory.
+	/*
+	 * Samples of the log's total payload bytes at earlier commit indexes,
+	 * ascending. They give the size of entries that are no longer in
+	 * memory.
 	 */
 	struct lag_mark {
 		uint64_t index, bytes;

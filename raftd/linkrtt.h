@@ -1,9 +1,10 @@
-/* TCP's round trip to a peer, as the kernel measured it.
+/*
+ * TCP's round trip to a peer, as the kernel measured it.
  *
- * It is the minimum of the last minutes, not the smoothed figure: on a connection
- * whose peer seldom answers, the smoothed one contains delayed acknowledgements (up
- * to 40 ms). The kernel has it since the TCP handshake, before the peer's process has
- * answered.
+ * It is the minimum of the last minutes, not the smoothed value. If the peer
+ * seldom answers, the smoothed value includes delayed acknowledgements (up to
+ * 40 ms). The kernel knows the minimum from the TCP handshake on, before the
+ * peer's process has answered.
  */
 #ifndef RAFTFS_RAFTD_LINKRTT_H
 #define RAFTFS_RAFTD_LINKRTT_H

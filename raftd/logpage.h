@@ -27,14 +27,18 @@ struct logpage;
 struct logpage *logpage_new(void);
 void logpage_free(struct logpage *logpage); /* may be NULL */
 
-/* Returns the list of time points. Each point gives the shift from the entries'
- * stamps to cluster time (timepoints.h), and each page includes a few points.
+/*
+ * Returns the records (time points) that convert entries' stamps to cluster
+ * time. Each record gives the offset at one entry (timepoints.h). Each page
+ * includes a few of them.
  */
 struct timepoints *logpage_points(struct logpage *logpage);
 
-/* Committed entries from request->from_index on that are not stamped before
- * request->since_ns. The answer belongs to the logpage; what it points to in
- * the log is valid until the raft's next step. */
+/*
+ * Returns a page of committed entries from request->from_index on. Entries
+ * stamped before request->since_ns are left out. The result belongs to
+ * `logpage`. Its pointers into the log are valid until the next raft_step().
+ */
 DistributedFs__RaftLog *
 logpage_fill(struct logpage *logpage, const struct raft *raft,
 	     const struct raft_now *now,

@@ -1,5 +1,7 @@
-/* One raftd: the parts of the daemon on one thread, which never waits for a disk.
- * step.h says what happens to an event and in which order. */
+/*
+ * Runs raftd: all parts of the daemon share one event loop, whose thread never
+ * waits for a disk. step.h says how an event is handled.
+ */
 #ifndef RAFTFS_RAFTD_LOOP_H
 #define RAFTFS_RAFTD_LOOP_H
 

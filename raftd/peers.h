@@ -100,7 +100,7 @@ void peers_refresh(struct peers *peers, bool alone);
  */
 void peers_take_fallbacks(struct peers *peers, int fd);
 
-/* Close all links and dial again, because the hello of this node has changed. */
+/* Closes all links and dials again, because this node's hello has changed. */
 void peers_greet_again(struct peers *peers);
 
 /* Sends a copy of this encoded membership to all peers, now and whenever a link
@@ -142,8 +142,11 @@ const struct links *peers_links(const struct peers *peers);
  */
 void peers_drop_entries(struct peers *peers);
 
-/* A running count of the bytes that the node's host has acknowledged while more
- * entries were queued for it. Only its growth between two calls has a meaning. */
+/*
+ * Returns a running count of the bytes that TCP has delivered to the node.
+ * Bytes count only while more entries are queued for it, so the growth between
+ * two calls shows the link's rate.
+ */
 uint64_t peers_carried_bytes(struct peers *peers, uint32_t node);
 
 /*

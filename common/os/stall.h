@@ -22,8 +22,11 @@ struct stall {
 	int64_t awake_raw_ns;
 };
 
-/* Call before starting the watchers that are to be measured. Its own watchers
- * run first after the loop wakes, and last before the loop sleeps. */
+/*
+ * Starts measuring; call it before the loop's other watchers are started. This
+ * module's two watchers run first after the loop wakes, and last before the
+ * loop sleeps.
+ */
 void stall_start(struct stall *stall, struct ev_loop *loop);
 void stall_stop(struct stall *stall, struct ev_loop *loop);
 

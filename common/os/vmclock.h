@@ -80,9 +80,11 @@ uint64_t vmclock_marker(void);
 
 /*
  * Returns true if the virtual machine was migrated or restored since
- * vmclock_marker() returned `marker`, in this or another process. Returns false
- * if either process has no device. But if this process mapped its device late,
- * a `marker` of 0 stands for the value at that time.
+ * vmclock_marker() returned `marker`, in this or another process.
+ *
+ * Returns false if either process has no device, with one exception. This
+ * process may have mapped its device after its start. A `marker` of 0 then
+ * stands for the device's marker at the time of that mapping.
  */
 bool vmclock_moved_since(uint64_t marker);
 

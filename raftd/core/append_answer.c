@@ -22,8 +22,11 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 	reply->append_reply.filling = raft->filling;
 	reply->append_reply.budget = raft->own_budget;
 	reply->append_reply.full = raft_is_full(raft);
-	/* Echoing the round confirms that the leader still leads. A joining
-	 * node without a membership must not confirm that. */
+	/*
+	 * The leader numbers its requests for answers (rounds). Echoing that
+	 * number confirms that the leader still leads. A joining node without a
+	 * membership must not confirm that.
+	 */
 	if (raft->membership.count > 0) {
 		reply->append_reply.round = raft->leader_round;
 		reply->append_reply.renewal_ns = raft->renewal.echo_ns;
@@ -52,8 +55,11 @@ void append_answer_durable(struct raft *raft)
 		append_accept(raft);
 }
 
-/* Called when this node is about to stop. Gives up its reader lease, so that
- * the leader's commits need not wait for this node. */
+/*
+ * Called when this node is about to stop. Gives up the lease by which this
+ * follower answers reads. The leader's commits wait for each follower with such
+ * a lease, and need not wait for this node any more.
+ */
 void append_give_up_lease(struct raft *raft)
 {
 	uint64_t session = raft->reader.session;

@@ -259,9 +259,12 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 				  const struct raft_message *m)
 {
 	uint64_t match = m->append_reply.match_index;
-	/* True if the follower now has the entry at next_index, which our disk
-	 * lacked. Our disk may have the later entries, so the follower may no
-	 * longer need a snapshot. */
+	/*
+	 * The follower may be getting a snapshot because our disk no longer has
+	 * the entry at next_index. This is true if the follower now has that
+	 * entry. Our disk may have the later entries, so the snapshot may no
+	 * longer be needed.
+	 */
 	const bool passed_gap = raft->config.recalls && match >= p->next_index;
 
 	fitness_note_match(raft, peer_meet(raft, m->from), match);
@@ -278,9 +281,12 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 			   m->from, (unsigned long long)match);
 		p->state = PROGRESS_STREAM;
 	}
-	/* The logs agree at the probed index, so entries may be streamed from
-	 * there. The check of the index excludes the answer to a heartbeat that
-	 * overtook the probe. */
+	/*
+	 * While probing, the leader sends one message at a time to find where
+	 * the logs agree. They agree at the probed index, so entries may now be
+	 * streamed from there. The check of the index excludes the answer to a
+	 * heartbeat that overtook the probe.
+	 */
 	if (p->state == PROGRESS_PROBE &&
 	    MAX(match, m->append_reply.received_index) >= p->next_index - 1) {
 		p->state = PROGRESS_STREAM;
@@ -297,8 +303,10 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t refused = m->append_reply.match_index;
 	uint64_t hint = m->append_reply.hint_index;
 
-	/* The follower has installed a snapshot, but restarted before it could
-	 * report that. */
+	/*
+	 * The follower's hint shows that it is further than we thought. It has
+	 * installed our snapshot, but restarted before it could report that.
+	 */
 	if (p->state == PROGRESS_SNAPSHOT && raft->config.recalls &&
 	    hint >= p->next_index && hint < refused &&
 	    hint != p->lagging.hint_index) {
@@ -315,8 +323,11 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t probe = log_agreement(&raft->log, hint,
 				       m->append_reply.hint_term);
 
-	/* The hint lies before the log in memory. replicate.c then sends
-	 * entries from the disk, or a snapshot. */
+	/*
+	 * The follower's log can agree with ours only before the first entry
+	 * that we have in memory. replicate.c then sends entries from the disk,
+	 * or a snapshot.
+	 */
 	if (hint < log_first_index(&raft->log) - 1)
 		probe = lagging_probe(p, refused, hint);
 	if (probe < p->match_index)

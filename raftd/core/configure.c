@@ -266,12 +266,18 @@ static void promote(struct raft *raft, uint32_t id)
 		raft_story(raft, "%u has caught up: it will vote", id);
 }
 
-/* Returns true if a learner may become a voter. The learner catches up in
- * rounds, each to the entry that was last when the round began. Its last round
- * must have taken at most an election timeout, not counting the wait until it
- * is asked to answer. The entries that it still lacks then delay no commit by
- * more than that timeout. Its host must also have the file data that commands
- * name: a voter without that data is of no use when other nodes are lost. */
+/*
+ * Returns true if a learner may become a voter.
+ *
+ * The learner catches up in rounds. Each round must reach the entry that was
+ * last when the round began. The last round must have taken at most an election
+ * timeout, so that the missing entries delay no commit by more. The leader asks
+ * for answers only at intervals, so one such interval is subtracted from the
+ * round's time.
+ *
+ * The learner's host must also have the file data that commands name. A voter
+ * without that data is of no use when other nodes are lost.
+ */
 static bool has_caught_up(struct raft *raft, struct peer *peer)
 {
 	struct catchup *c = &peer->catchup;

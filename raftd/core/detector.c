@@ -6,8 +6,15 @@
 #include "common/units.h"
 
 #define DETECTOR_BLOCK_NS (100 * NS_PER_MS)
-#define DETECTOR_WINDOW	  300 /* the most recent blocks of time that count */
-/* blocks of time that must end before a limit is computed */
+/*
+ * The leader's longest silence is noted for each block of DETECTOR_BLOCK_NS.
+ * Only this many recent blocks count.
+ */
+#define DETECTOR_WINDOW	  300
+/*
+ * This many blocks must have ended before the detector gives a limit for the
+ * leader's silence.
+ */
 #define DETECTOR_BEFORE 10
 #define DETECTOR_FACTOR 2
 

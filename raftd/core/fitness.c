@@ -25,16 +25,22 @@
 /* A peer counts as silent after this many election timeouts. */
 #define FITNESS_HEARD_FACTOR  3
 
-/* A node remembers how long its storaged has hung. That length is at most ONCE
- * after a single hang, and at most MAX after repeated ones. It halves each time
- * HALVES has passed. */
+/*
+ * A node remembers the length of its storaged's recent hangs. The remembered
+ * length is at most FITNESS_HANG_ONCE_NS after one hang, and at most
+ * FITNESS_HANG_MAX_NS after repeated ones. It halves every
+ * FITNESS_HANG_HALVES_NS.
+ */
 #define FITNESS_HANG_ONCE_NS   (2500 * NS_PER_MS)
 #define FITNESS_HANG_MAX_NS    (10 * NS_PER_SEC)
 #define FITNESS_HANG_HALVES_NS (300 * NS_PER_SEC)
 
-/* Reasons for which a leader hands over even during the pause that follows an
- * earlier hand-over. While such a leader stays, all writes are stuck or must
- * pass over a witness's link. */
+/*
+ * After a hand-over of leadership, further hand-overs normally pause for a
+ * while. These reasons ignore that pause. With such a leader, all writes are
+ * stuck, or must pass through a witness (a node without file data, often behind
+ * a slow link).
+ */
 #define FITNESS_URGENT (RAFT_UNFIT_HOST | RAFT_UNFIT_WITNESS)
 
 void fitness_start_leading(struct raft *raft)
@@ -215,9 +221,11 @@ int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position)
 		   waited_ns(raft, peer->progress.match_index));
 }
 
-/* Returns a duration that even the quickest of the disk's latest writes has
- * needed; 0 if those writes are too old. An average alone would stay high after
- * the disk has recovered. */
+/*
+ * Returns a lower bound for the time that the disk needs for a write: the least
+ * of its average and its latest writes. Returns 0 if those writes are too old.
+ * The average alone would stay high after the disk has recovered.
+ */
 static int64_t proven_ns(const struct raft *raft,
 			 const struct fitness_disk *disk)
 {
@@ -230,9 +238,12 @@ static int64_t proven_ns(const struct raft *raft,
 	return least_ns;
 }
 
-/* Returns the time that a peer's disk is proven to need for a write, without
- * the round trip. An entry that the peer has not stored yet counts once it has
- * waited FITNESS_LASTS_NS. A leader with such a delay would hand over. */
+/*
+ * Returns a lower bound for the time that a peer's disk needs for a write,
+ * without the round trip. The wait of an entry that the peer has not stored yet
+ * counts too, once it has lasted FITNESS_LASTS_NS. After that long, a leader
+ * with such a disk would hand over.
+ */
 static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
 {
 	const struct progress *p = &peer->progress;
@@ -283,8 +294,11 @@ static bool is_witness(const struct raft *raft, uint32_t position)
 	return (raft->peers[position].condition & RAFT_UNFIT_WITNESS) != 0;
 }
 
-/* Grades a peer's links; lower is better. Links that are not proven good count
- * against a peer only if this leader's own links are bad. */
+/*
+ * Grades a peer's network links; lower is better. Bad links get 2. Links that
+ * are not known to be good get 1 if this leader's own links are bad. All others
+ * get 0.
+ */
 static uint32_t link_class(const struct raft *raft, uint32_t position)
 {
 	const uint32_t condition = raft->peers[position].condition;
@@ -411,11 +425,15 @@ static bool most_contradict(const struct raft *raft)
 	return members_is_quorum(&raft->members, bits);
 }
 
-/* Returns true if our storaged's present hang is at least twice as long as the
+/*
+ * Returns true if our storaged's present hang is at least twice as long as the
  * recent hangs on the successor `best`. So when all nodes are slow, each
- * hand-over needs a longer hang than the last. If the successor is a witness,
- * it would hand the lead back. This node's own past hangs then count as the
- * successor's. */
+ * hand-over needs a longer hang than the last.
+ *
+ * A successor without file data (a witness) would soon hand the lead back to
+ * this node. In that case the present hang must also be twice as long as this
+ * node's own past hangs.
+ */
 static bool hangs_much_longer(const struct raft *raft, uint32_t best)
 {
 	int64_t theirs_ns = raft->peers[best].progress.fitness.hung_ns;

@@ -70,18 +70,22 @@ struct fitness {
 	int64_t hung_ns;      /* length of the longest recent finished hang */
 	int64_t hung_raw_ns;  /* hung_ns fades from this time on */
 
-	/* After a hand-over of leadership that was not urgent, no further such
-	 * hand-over begins during a pause. */
+	/*
+	 * After leadership was handed over for a reason that was not urgent,
+	 * there is a pause. During it, only urgent reasons cause another
+	 * hand-over.
+	 */
 	int64_t pause_ns;	 /* the length of the pause */
 	int64_t paused_raw_ns;	 /* the end of the pause */
 	/* The length of the pause that starts with the hand-over now under way;
 	 * 0 if that hand-over starts no pause. */
 	int64_t passed_pause_ns;
 
-	/* An operator forced a transfer: a slow disk or an unusable clock of
-	 * the new leader is ignored, RAFT_UNFIT_HOST is not. */
-	/* The target of the forced transfer that this leader makes, or
-	 * RAFT_NOBODY. */
+	/*
+	 * The target of a leadership transfer that an operator has forced, or
+	 * RAFT_NOBODY. The target then keeps the lead despite a slow disk or an
+	 * unusable clock, but not despite RAFT_UNFIT_HOST.
+	 */
 	uint32_t forced;
 	/* The term that this node leads because of a forced transfer; 0 if
 	 * there is none. */

@@ -85,10 +85,15 @@ bool going_back_contradicts(struct raft *raft,
 	return true;
 }
 
-/* Finds out whether a follower has lost entries that it had acknowledged, and
- * if so resets its match index. Only a refusal that echoes a round after
- * match_round proves that. Such a round began after the acknowledgement had
- * arrived, so the refusal is neither a delayed nor a repeated message. */
+/*
+ * Finds out whether a follower has lost entries that it had acknowledged, and
+ * if so resets its match index.
+ *
+ * The refusal could also be an old message that was delayed or repeated. To
+ * exclude that, it must echo a round (the leader's numbered request for
+ * answers) above match_round. Such a round began after the acknowledgement had
+ * arrived.
+ */
 void going_back_hear_refusal(struct raft *raft, struct peer *peer,
 			     const struct raft_message *reply)
 {

@@ -32,8 +32,10 @@ struct idle {
 	bool told; /* this follower's last answer said that it is idle */
 	/* Used by the leader. */
 	enum idle_phase phase;
-	/* The leader's round (numbered request for answers) that announced the
-	 * late heartbeat. */
+	/*
+	 * The number of the leader's request for answers (round) with which it
+	 * announced that its next heartbeat comes late.
+	 */
 	uint64_t round;
 	int64_t until_raw_ns;
 };

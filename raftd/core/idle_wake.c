@@ -2,9 +2,12 @@
  * heartbeats (idle.h). */
 #include "raftd/core/internal.h"
 
-/* Ends this follower's rest, in which it expected no heartbeat, and restarts
- * its election timer. Other followers would refuse our pre-vote while they
- * rest, so an empty reply is sent to wake each of them. */
+/*
+ * Ends this follower's rest, a time in which it expects no heartbeat, and
+ * restarts its election timer. Other followers that still rest assume that the
+ * leader lives, and would refuse our pre-vote. So an empty message is sent to
+ * wake each of them.
+ */
 static void end_rest(struct raft *raft)
 {
 	raft->leader_heard_raw_ns = raft->now.raw_ns;

@@ -87,10 +87,14 @@ static uint64_t snapshot_margin_base(const struct raft *raft)
 	return low;
 }
 
-/* Returns the index up to which entries may now leave the disk, or 0 if there
+/*
+ * Returns the index up to which entries may now leave the disk, or 0 if there
  * are no new ones. The snapshot must cover those entries, and they must be
- * durable. If they left earlier, a truncation that is still queued would find a
- * log without the entries that tell old records from new ones. */
+ * durable.
+ *
+ * Until they are durable, a truncation may still be queued for the disk. The
+ * entries are then needed to tell the truncated records from the new ones.
+ */
 uint64_t snapshot_disk_compaction(struct raft *raft)
 {
 	uint64_t index = raft->snapshot.index;

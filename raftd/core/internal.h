@@ -111,11 +111,16 @@ struct lagging {
 	/* The index just before the entries that were last sent from the
 	 * disk. */
 	uint64_t sent_after;
-	/* After the next refusal, the search for the last agreeing entry skips
-	 * this many further entries backwards. */
+	/*
+	 * The search for the last entry on which the logs agree goes backwards
+	 * in growing steps. After the follower's next refusal, it skips this
+	 * many entries.
+	 */
 	uint64_t back_step;
-	/* The hint_index of the follower's last refusal while it was being sent
-	 * a snapshot. */
+	/*
+	 * The hint_index from the last refusal that the follower sent while it
+	 * was being sent a snapshot.
+	 */
 	uint64_t hint_index;
 	/* The limit on log traffic that the follower reported in its last
 	 * answer. */
@@ -145,32 +150,44 @@ struct progress {
 	bool round_due;
 	uint64_t sent_commit; /* the commit index last sent to the follower */
 	uint64_t acked_round;
-	/* The latest end of our lease that the follower has echoed. The echo is
-	 * its promise that a new leader will wait for that lease (renewal.h).
+	/*
+	 * Raw time up to which the follower has agreed to renew our lease. By
+	 * echoing that time, it has promised that a new leader will wait for
+	 * the lease to end (renewal.h).
 	 */
 	int64_t renewal_raw_ns;
-	/* The follower runs a release before 0.18.0, which cannot help to renew
-	 * our lease by promises. */
+	/*
+	 * The follower runs a release before 0.18.0. Its answers cannot renew
+	 * our lease (renewal.h).
+	 */
 	bool cannot_promise;
 	/* The follower's place in line for the next election, as of the last
 	 * heartbeat. */
 	uint32_t rank;
-	/* Our newest record of absent voters names the follower, so it gets no
-	 * reader lease (absent.c). */
+	/*
+	 * The follower is listed in our newest log entry about absent voters.
+	 * So it gets no lease for answering reads (absent.c).
+	 */
 	bool absent;
 	/* The follower's last message said that it has no clients (idle.h). */
 	bool idle;
 	/* The follower's election timeout and its clock's error bound, as it
 	 * last reported them (heartbeat.h). */
 	int64_t patience_ns, bound_ns;
-	/* How much heard_raw_ns was advanced since the follower's last answer,
-	 * to excuse its silence while the cluster was idle. */
+	/*
+	 * An idle cluster pauses its heartbeats, and the peer's heard_raw_ns is
+	 * advanced to excuse that silence. This is the amount added since the
+	 * follower's last answer.
+	 */
 	int64_t excused_ns;
 	/* Raw time at which the follower last stored an entry or received more
 	 * bytes (majority.c); 0 if it has done neither in this term. */
 	int64_t moved_raw_ns;
-	/* The most bytes of a snapshot, or of queued entries, that reached the
-	 * follower since match_index last rose. */
+	/*
+	 * How many bytes of a snapshot, or of entries not yet stored, the
+	 * follower has received. This is the highest count since match_index
+	 * last rose.
+	 */
 	uint64_t moved_bytes;
 	uint64_t snapshot_index;
 	int64_t snapshot_again_raw_ns;
@@ -183,9 +200,9 @@ struct rtt {
 	int64_t variation_ns;
 };
 
-/* How long a disk takes to make entries durable (fitness.h). */
 /* A disk counts as slow after this many slow writes in a row. */
 #define FITNESS_DISK_WRITES 3
+/* How long a disk takes to make entries durable (fitness.h). */
 struct fitness_disk {
 	struct rtt usual;
 	/* How long each of the latest writes took, as a ring. */
@@ -219,8 +236,9 @@ struct peer {
 	 * removal is committed. */
 	int64_t left_until_raw_ns;
 	struct rtt rtt;	    /* round trips of the peer's answers */
-	/* The least round trip that TCP saw on the link; 0 if it is not
-	 * known. */
+	/*
+	 * The least round trip that TCP saw on the link; 0 if it is not known.
+	 */
 	int64_t tcp_rtt_ns;
 	/* The time from our append until the peer reports the entry as
 	 * durable. */
@@ -232,8 +250,10 @@ struct peer {
 	bool lost; /* RAFT_EV_PEER_LOST came since the peer was last heard */
 	uint64_t led_term;  /* the last term in which we heard it lead */
 	uint64_t met_term;  /* the highest term of its messages */
-	/* A death notice says that the peer died as the leader of this term
-	 * (I11); 0 if none came. */
+	/*
+	 * The term that the peer led when it died, as its supervisor has
+	 * reported (I11); 0 if there was no such report.
+	 */
 	uint64_t died_term;
 	struct present_asker asker;
 	struct raft_went_back went_back;
@@ -265,12 +285,16 @@ struct raft {
 	 * earlier leaders, as of the log's end. */
 	struct raft_window window;
 	struct raft_window window_base; /* `window` as of the snapshot */
-	/* Index of the newest record of absent voters (absent.c); 0 if none is
-	 * known. */
+	/*
+	 * Index of the newest log entry that lists the absent voters
+	 * (absent.c); 0 if none is known.
+	 */
 	uint64_t absent_index;
 	/* index of the last entry that changed `window` */
 	uint64_t window_index;
-	/* the lease setting before the newest one */
+	/*
+	 * the lease duration in force before the log's newest RAFT_ENTRY_LEASE
+	 */
 	struct raft_lease lease_before;
 	int64_t lease_wanted_ns;
 	struct prng prng;
@@ -335,7 +359,11 @@ struct raft {
 	/* This node has led, or has heard a leader, since raft_new(). */
 	bool met_leader;
 	uint64_t support_before; /* supported_term before this term's vote */
-	/* The highest support_before among the nodes that voted for us. */
+	/*
+	 * Each voter tells the last earlier term in which it led, or voted for
+	 * another node. This is the highest such term among the nodes that
+	 * voted for us.
+	 */
 	uint64_t votes_support;
 	/* True if neither this node nor any node that voted for it has led or
 	 * heard a leader since its own start. */
@@ -365,8 +393,10 @@ struct raft {
 	/* Raw time at which the leases of earlier leaders are over; RAFT_NEVER
 	 * if no commit waits for that. */
 	int64_t c1_deadline_raw_ns;
-	/* Index of this term's newest record of absent voters; 0 if there is
-	 * none. */
+	/*
+	 * Index of this term's newest log entry that lists the absent voters; 0
+	 * if there is none.
+	 */
 	uint64_t absent_own_index;
 	/* A commit waits for each follower that holds a reader lease (L2). This
 	 * is the raw time at which the first lease of such a late follower
@@ -478,7 +508,10 @@ void configure_truncated(struct raft *raft);
 void configure_rebased(struct raft *raft, const struct raft_membership *base);
 /* Call it before the log is compacted up to `index`. */
 void configure_compacted(struct raft *raft, uint64_t index);
-/* A new leader begins to tell the nodes that the newest membership removes. */
+/*
+ * Call it when this node becomes leader. It begins to tell removed nodes of
+ * their removal, if that is not committed yet.
+ */
 void configure_lead(struct raft *raft);
 bool configure_makes_sense(const struct raft *raft,
 			   const struct raft_entry *entry);
@@ -513,17 +546,24 @@ bool setting_makes_sense(const struct raft_entry *entry);
 /* Returns the lease setting in force at `index`, which must not be below the
  * snapshot's index. */
 struct raft_lease setting_at(const struct raft *raft, uint64_t index);
-/* Returns the first raw time, not before now, at which all earlier leases are
- * surely over. Those leases may rest on the entries up to `last`, or on
- * followers' promises (renewal.h). */
+/*
+ * Returns the first raw time, not before now, at which the leases of all
+ * earlier leaders are surely over. This covers leases given by the log entries
+ * up to `last`, and leases that followers' answers have renewed (renewal.h).
+ */
 int64_t setting_over_from(const struct raft *raft, uint64_t last);
-/* Returns the longest duration that was in force for any lease which may still
- * last. */
+/*
+ * The lease duration may have been changed. Returns the longest duration among
+ * the leases that may not have ended yet; 0 if all have ended.
+ */
 int64_t setting_outlasting_ns(const struct raft *raft);
 void setting_want(struct raft *raft, int64_t lease_ns);
 
-/* lease_records.c. Appends a new lease setting, or a record of absent voters,
- * if one is due. The leader calls it in every step. */
+/*
+ * lease_records.c. Appends a log entry that changes the lease duration, or one
+ * that lists the absent voters, if such an entry is due. The leader calls it in
+ * every step.
+ */
 void lease_records_advance(struct raft *raft);
 
 /* role.c */
@@ -564,8 +604,11 @@ bool majority_catches_up(const struct raft *raft);
  * the caller must draw a random wait instead. */
 bool slots_wait_ns(const struct raft *raft, int64_t timeout_ns,
 		   int64_t *wait_ns);
-/* Returns why this node must draw a random election wait at present, or "" if
- * it waits for its turn by cluster time. */
+/*
+ * Followers normally stand for election one after another, at moments set by
+ * cluster time. Returns why this node must use a random wait instead, or "" if
+ * it need not.
+ */
 const char *slots_why_not(const struct raft *raft, int64_t timeout_ns);
 
 /* rtt.c */
@@ -628,8 +671,10 @@ struct raft_message *append_answer(struct raft *raft, bool accepted);
 void append_give_up_lease(struct raft *raft);
 
 /* readers.c, the follower: */
-/* Starts a new session with a new random number, which ends this node's reader
- * lease. */
+/*
+ * Ends the lease by which this follower answers reads. A lease is tied to a
+ * random session number, and this call draws a new one.
+ */
 void readers_begin_session(struct raft *raft);
 void readers_ask(struct raft *raft, struct raft_message *question);
 void readers_take_grant(struct raft *raft, const struct raft_message *reply);
@@ -653,8 +698,11 @@ void readers_met(struct raft *raft, const struct raft_message *m);
  * was truncated. */
 void absent_appended(struct raft *raft, const struct raft_entry *entry);
 void absent_truncated(struct raft *raft);
-/* Returns true if the newest record of absent voters says that node `id` has no
- * lease from the leader of `term`. */
+/*
+ * Returns true if the newest log entry that lists absent voters has the given
+ * term, and names node `id`. That node then has no lease from the leader of
+ * `term`.
+ */
 bool absent_names(const struct raft *raft, uint64_t term, uint32_t id);
 bool absent_allows(const struct raft *raft, const struct progress *progress);
 
@@ -685,7 +733,7 @@ void lagging_view(const struct raft *raft, struct raft_view *view);
 /* A round is the leader's numbered request that all followers answer. Returns
  * the number of heartbeats after which a new round begins at the latest. */
 uint32_t replicate_round_heartbeats(const struct raft *raft);
-/* Returns the time between two rounds while no read begins one. */
+/* Returns the time between two rounds if no read causes an extra round. */
 int64_t replicate_round_every_ns(const struct raft *raft);
 void replicate_round(struct raft *raft); /* begins a new round */
 uint64_t replicate_round_confirmed(const struct raft *raft);

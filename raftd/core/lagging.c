@@ -27,10 +27,15 @@ void lagging_hear(struct raft *raft, struct progress *progress, bool advanced)
 		lagging->active = false;
 }
 
-/* Returns the index at which to look for agreement with the follower's log
- * next. The terms of our entries before the log in memory are not at hand, so
- * the follower's hint may go back by only one entry each time. Doubling the
- * step finds the point of agreement with few disk reads. */
+/*
+ * Returns the index at which to look for agreement with the follower's log
+ * next.
+ *
+ * We do not know the terms of our entries that are only on the disk. So the
+ * search cannot skip a whole term, and each hint of the follower may go back by
+ * just one entry. Doubling the step finds the point of agreement with few disk
+ * reads.
+ */
 uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 		       uint64_t hint)
 {

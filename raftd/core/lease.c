@@ -26,9 +26,12 @@ static int64_t lease_skew_ns(const struct lease_clock *clock, int64_t ns)
 	return units_scale_ppb(ns, clock->max_rate_ppb) + 1;
 }
 
-/* Advances an interval for the time on another node's clock. Meanwhile a
- * different clock has counted between low_ns and high_ns. The result allows for
- * any difference in the two clocks' rates. */
+/*
+ * `time` is an interval for another node's clock at an earlier instant. Since
+ * then, a second clock has advanced by between low_ns and high_ns. Returns the
+ * interval for the first clock now, allowing for any difference in the two
+ * clocks' rates.
+ */
 static struct interval advance(struct interval time, int64_t low_ns,
 			       int64_t high_ns)
 {
@@ -104,9 +107,12 @@ static struct interval convert(const struct raft_handover *record,
 	return advance(record->old, low_ns, high_ns);
 }
 
-/* An epoch without a reading is converted from a later epoch, by the record of
- * that change of leader. The recursion ends, because each such record leads to
- * a newer epoch. */
+/*
+ * Each leader's clock defines the time for its term (epoch). If this node has
+ * no reading of that clock, the time is converted from a later leader's clock,
+ * by the record of that change of leader. The recursion ends, because each such
+ * record leads to a newer epoch.
+ */
 struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 			       int64_t raw_ns)
 {

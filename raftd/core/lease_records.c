@@ -33,8 +33,10 @@ static void record_setting(struct raft *raft)
 static bool is_away(const struct raft *raft, uint32_t at)
 {
 	const struct peer *peer = &raft->peers[at];
-	/* An idle follower answers only when the leader begins a round, so
-	 * allow for two such periods. */
+	/*
+	 * An idle follower answers only when the leader asks for answers, which
+	 * it does at intervals. So allow for two such intervals.
+	 */
 	int64_t after_ns =
 		MAX(ABSENT_AFTER_NS, 2 * replicate_round_every_ns(raft));
 

@@ -34,7 +34,10 @@
 /* A burst of probes (train) should queue no longer than this, because
  * heartbeats wait behind it. */
 #define TRAIN_QUEUE_NS (10 * NS_PER_MS)
-/* base_rtt_ns may rise by this much in each round, because routes change. */
+/*
+ * The estimate of the round trip without queueing (base_rtt_ns) may rise by
+ * this much in each round of probes, because routes change.
+ */
 #define BASE_RISE_NS (2 * NS_PER_US)
 /* The rate is measured by this many gaps between the last probes of a burst. A
  * traffic shaper lets the first probes pass at full speed. */
@@ -42,7 +45,10 @@
 /* The gap between two probes of a burst at 165 Mbit/s. Smaller gaps may be
  * caused by the hosts, not by the link. */
 #define NARROW_GAP_NS (60 * NS_PER_US)
-/* 20 Mbit/s. A leader behind a thinner link must be found quickly. */
+/*
+ * 20 Mbit/s. If a link is slower, a doubtful measurement is repeated at once,
+ * because a leader behind such a link must be found quickly.
+ */
 #define AMPLE_BYTES_PER_SEC 2500000u
 
 int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge)
@@ -261,9 +267,11 @@ static uint32_t next_train_length(const struct link_gauge *gauge)
 	return MIN(2 * gauge->train_length, TRAIN_MAX);
 }
 
-/* Returns true if both the old reading and the new one (`found`) show at least
- * AMPLE_BYTES_PER_SEC. Without an old reading, the new rate must be exact and
- * not just a lower bound: a short burst of probes can pass a thin link quickly.
+/*
+ * Returns true if both the old reading and the new one (`found`) show at least
+ * AMPLE_BYTES_PER_SEC. If there is no old reading, the new rate must be exact
+ * and not just a lower bound. The reason is that a short burst of probes can
+ * pass even a slow link at full speed.
  */
 static bool is_ample(const struct link_reading *reading,
 		     const struct link_reading *found)
@@ -289,9 +297,12 @@ static bool judge_train(struct link_gauge *gauge, int64_t unqueued_ns,
 					     : gauge->other_rate_rounds == 0;
 
 	gauge->doubt_can_wait = ample && rest_agrees && !rate_agrees;
-	/* While other traffic fills the link's queue, a short burst of probes
-	 * (train) is enough. A traffic shaper then lets nothing pass at full
-	 * speed, and losses are not counted. */
+	/*
+	 * If other traffic fills the link's queue, a short burst of probes
+	 * (train) is enough. Long bursts serve to use up a traffic shaper's
+	 * allowance, and to count losses. The other traffic has used up the
+	 * allowance already, and losses behind a queue are not counted.
+	 */
 	if (ample && found.narrow && unqueued_ns == 0)
 		gauge->train_length = TRAIN_FIRST;
 	else

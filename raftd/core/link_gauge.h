@@ -82,9 +82,12 @@ struct link_gauge {
 	struct link_losses {
 		uint32_t echo_count, hole_count;
 	} trains[LINK_GAUGE_TRAINS];
-	/* For how many rounds in a row: no probe was echoed, the round
-	 * disagreed with the reading, the large probe was lost, or another rate
-	 * was measured. */
+	/*
+	 * Each of these counts consecutive rounds of probes. In order, they
+	 * count rounds in which no probe was echoed, the result disagreed with
+	 * `reading`, the large probe was lost, and a different rate was
+	 * measured.
+	 */
 	uint32_t silent_rounds, unsettled_rounds;
 	uint32_t large_lost_rounds, other_rate_rounds;
 };
@@ -93,8 +96,11 @@ struct link_gauge {
  * round is under way. */
 int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge);
 
-/* Begins a round of gauge->probe_count probes. in_use says that clients write,
- * so that a burst of probes to measure the rate is worth its traffic. */
+/*
+ * Begins a round of gauge->probe_count probes. Pass in_use if clients are
+ * writing. The round then includes a burst of probes that measures the rate; on
+ * an unused link, that traffic is mostly avoided.
+ */
 void link_gauge_begin(struct link_gauge *gauge, bool in_use, int64_t raw_ns);
 
 /* Records that the host sends probe `index` now. Returns the size of its

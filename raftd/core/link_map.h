@@ -36,10 +36,16 @@ struct link_map {
 		struct link_row row;
 		int64_t row_raw_ns;
 	} nodes[RAFT_NODES_MAX]; /* by member position */
-	/* The highest data rate that any voter has to all nodes of a quorum. */
+	/*
+	 * The highest data rate at which any voter reaches every node of some
+	 * quorum.
+	 */
 	uint32_t best_bytes_per_sec;
-	/* The last raw time at which this node had a quorum without a bad link,
-	 * or no voter had one. */
+	/*
+	 * The last raw time at which this node's links gave no reason to stop
+	 * leading. That is so if it reaches a quorum without a bad link, or if
+	 * no voter does.
+	 */
 	int64_t well_raw_ns;
 };
 

@@ -13,8 +13,11 @@
 
 #include "raftd/core/raft.h"
 
-/* Room beyond the configured capacity, for what must never be refused: the
- * first entry of a term, and a follower one batch ahead of its leader. */
+/*
+ * Room beyond the configured capacity, for entries that must never be refused.
+ * These are the first entry of a term, and one more batch on a follower whose
+ * log is fuller than its leader's.
+ */
 #define LOG_RESERVE_ENTRIES 1024
 #define LOG_RESERVE_BYTES   (1024 * 1024)
 
@@ -28,8 +31,10 @@ struct log {
 	uint64_t slot_count;	  /* twice the capacity, so moves are rare */
 	uint64_t first_slot;
 	uint64_t count;
-	/* The number of entries that an unfinished move has copied to the
-	 * array's start. */
+	/*
+	 * The entries are moved back to the array's start a few at a time. This
+	 * is the number that are copied so far.
+	 */
 	uint64_t slid;
 	uint64_t capacity;
 	uint64_t capacity_bytes;

@@ -56,10 +56,15 @@ static bool has_backlog(const struct raft *raft, const struct progress *p)
 			MAJORITY_BACKLOG_BYTES);
 }
 
-/* Returns how long a peer may be silent before check-quorum stops counting it.
- * The election timeout follows the fastest quorum, which may be gone. The
- * remaining peers may have a thin link, whose queue delays and drops packets. A
- * backlog of entries shows such a link before the round trips do. */
+/*
+ * Returns how long a peer may be silent before the leader stops counting it
+ * towards its quorum (check-quorum).
+ *
+ * The usual limit, usual_ns, is computed from the fastest peers, but those may
+ * be gone. The remaining peers may have a slow link, whose queue delays and
+ * drops packets. So a peer gets more time if another voter is gone, or if it
+ * lacks many entries. The latter shows a slow link before the round trips do.
+ */
 static int64_t silence_limit_ns(const struct raft *raft,
 				const struct peer *peer, int64_t usual_ns)
 {

@@ -67,9 +67,11 @@ static bool is_lead(int64_t lead_ns)
 	return lead_ns < INT64_MAX / 2 && lead_ns > INT64_MIN / 2;
 }
 
-/* Returns cluster time minus the wall clock; 0 if the wall clock shows no
- * plausible date. The difference may have any size. When the time shown in
- * files is stepped, the wall clocks follow, but the leaders' timeline does not.
+/*
+ * Returns cluster time minus the wall clock; 0 if the wall clock shows no
+ * plausible date. The difference may have any size. A change of the date moves
+ * the wall clocks and the times of files, but not the internal time that
+ * leaders stamp on entries.
  */
 static int64_t wall_lead_ns(const struct raft *raft)
 {
@@ -82,10 +84,13 @@ static int64_t wall_lead_ns(const struct raft *raft)
 								   : 0;
 }
 
-/* Guesses the value of the leaders' timeline from the wall clock, for a start
- * after all nodes were down. Adding the last known difference between the two
- * makes the timeline advance as much as the wall clock did meanwhile. So the
- * offset from the timeline to the time shown in files stays right. */
+/*
+ * Guesses the internal time that leaders stamp on entries, for a start after
+ * all nodes were down. The guess is the wall clock plus the last known
+ * difference between the two. So the internal time advances as much as the wall
+ * clock did meanwhile. Times of files are the internal time plus a stored
+ * offset, and that offset stays right.
+ */
 static int64_t guess_ns(const struct raft *raft)
 {
 	int64_t lead_ns = wall_lead_ns(raft);
@@ -138,9 +143,12 @@ void present_load(struct raft *raft, const struct raft_restart *restart)
 	present_take_stamp(raft, log_last_stamp(&raft->log));
 }
 
-/* Raises the rates at which a leader's clock may drift from ours, if the clock
- * page proves a drift above the configured max_rate_ppb. The rates never fall
- * again, because the same node may lead again. */
+/*
+ * `rates` limits how fast a leader's clock may drift from ours. Raises those
+ * limits if timesyncd has measured a drift that is surely above the configured
+ * max_rate_ppb. The limits never fall again, because the same node may lead
+ * again.
+ */
 static void widen_rates(struct reckoning_rates *rates,
 			const struct raft_now *now)
 {

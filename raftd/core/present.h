@@ -34,13 +34,17 @@ struct present {
 	bool answered;
 	bool disrupted; /* this node's clock was disrupted since it asked */
 
-	/* The cluster time as each voter of this election guessed it from its
-	 * wall clock. Our steady clock (raw time plus suspended time) is
-	 * subtracted. */
+	/*
+	 * Each voter of this election has guessed the cluster time from its
+	 * wall clock. These are the guesses minus our steady clock (raw time
+	 * plus suspended time), so they stay valid as time passes.
+	 */
 	int64_t wall_ns[RAFT_NODES_MAX];
 	uint32_t wall_count;
-	/* On the leader: how far the voters' wall clocks moved the start of its
-	 * timeline ahead, after all nodes were down. */
+	/*
+	 * After all nodes were down, the new leader advances cluster time by
+	 * the voters' wall clocks. On that leader, this is the amount added.
+	 */
 	int64_t guessed_ns;
 	/* On the leader: true once a quorum knows an interval for this leader's
 	 * time. Only then may readers see that time (I14). */

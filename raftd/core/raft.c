@@ -7,10 +7,12 @@
 
 #include "common/check.h"
 
-/* Allocates the log in memory; returns false if memory is short. The stored log
- * must fit, even if the configured limits are lower now. Until the next
- * snapshot there is room for some more entries, because those may be needed to
- * free space on the disk. */
+/*
+ * Allocates the log in memory; returns false if memory is short. The stored log
+ * must fit, even if the configured limits are lower now. In that case the log
+ * also gets room for some more entries, until the next snapshot. A command that
+ * frees disk space may have to be appended first.
+ */
 static bool raft_allocate_log(struct raft *raft,
 			      const struct raft_restart *restart)
 {
@@ -623,8 +625,11 @@ static void raft_view_peers(const struct raft *raft, struct raft_view *view)
 				raft_view_peer(raft, i);
 }
 
-/* Sets received_index and early_index, which a process needs in order to read
- * by this node's lease. */
+/*
+ * Sets received_index and early_index. Another process that answers reads by
+ * this node's lease needs them, to know which uncommitted entries may affect a
+ * read.
+ */
 static void raft_view_readers(const struct raft *raft, struct raft_view *view)
 {
 	view->received_index = raft->role == RAFT_LEADER ?

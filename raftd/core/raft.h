@@ -69,9 +69,13 @@ struct raft_entry {
 	uint32_t bytes;
 };
 
-/* The hand-over record, which is the data of a term's first entry (I3). It
- * converts stamps of the old epoch to the new one; each conversion adds to the
- * error. raft_handover_encode() gives it a fixed little-endian form. */
+/*
+ * The hand-over record, which is the data of a term's first entry (I3). Each
+ * leader stamps entries by its own clock, and its term is called that clock's
+ * epoch. This record converts stamps of the old epoch to the new one; each
+ * conversion adds to the error. raft_handover_encode() gives it a fixed
+ * little-endian form.
+ */
 struct raft_handover {
 	uint64_t old_epoch;	 /* 0 if no earlier epoch is known */
 	/* The old epoch's time at the instant of the hand-over; empty if it is
@@ -98,8 +102,11 @@ struct raft_lease {
 	uint64_t index;
 	struct raft_stamp stamp; /* the stamp of that entry */
 	int64_t duration_ns;	 /* of each lease; 0 if leases are off */
-	/* Once this entry is older than past_ns, the leases of all earlier
-	 * entries are over. */
+	/*
+	 * The lease duration may have been longer before this setting. Once the
+	 * setting's entry is older than past_ns, the leases of all earlier
+	 * entries are over.
+	 */
 	int64_t past_ns;
 };
 #define RAFT_LEASE_BYTES 24
@@ -225,7 +232,10 @@ struct raft_now {
 	int64_t slept_ns;
 };
 
-/* The host may miss suspends as long as their sum is shorter than this. */
+/*
+ * The host may fail to notice that the machine was suspended, but only while
+ * all such suspends together are shorter than this.
+ */
 #define RAFT_SLEEP_UNSEEN_NS 200000
 
 /* How much a node knows of the present cluster time (reckoning.h). */
@@ -268,11 +278,15 @@ struct raft_time {
 	uint64_t answers;
 	enum raft_trust trust;
 	uint64_t epoch;
-	/* A lower bound of the time of `epoch`, at the instant when the answer
-	 * was made. */
+	/*
+	 * In an answer: a lower bound of cluster time when the answer was made.
+	 * `epoch` is the term of the leader whose clock gives that time.
+	 */
 	int64_t low_ns;
-	/* An upper bound of the time of `epoch`, at the instant when the
-	 * question arrived. */
+	/*
+	 * In an answer: an upper bound of cluster time when the question
+	 * arrived.
+	 */
 	int64_t high_ns;
 	int64_t guess_ns; /* the time as guessed from the voter's wall clock */
 };
@@ -290,8 +304,10 @@ enum raft_message_type {
 	RAFT_MSG_READ_INDEX = 6,
 	RAFT_MSG_READ_INDEX_REPLY = 7,
 	RAFT_MSG_TIMEOUT_NOW = 8,  /* leadership transfer */
-	/* Between the nodes that a cluster begins with, until they may vote
-	 * (founding.h). */
+	/*
+	 * Exchanged by the first nodes of a new cluster. They may vote only
+	 * after all of them have answered (founding.h).
+	 */
 	RAFT_MSG_FOUNDING = 9,
 };
 
@@ -303,8 +319,11 @@ enum raft_founding_phase {
 	/* May not vote: one of the cluster's first nodes (founders) with an
 	 * empty disk. It may be new or may have lost its log. */
 	RAFT_FRESH = 1,
-	/* May not vote yet: all founders have answered, and none of them may
-	 * vote. This node has stored that fact on its disk. */
+	/*
+	 * May not vote yet. All of the cluster's first nodes have answered that
+	 * they may not vote either, so the cluster is new. This node has stored
+	 * that fact on its disk.
+	 */
 	RAFT_MARKED = 2,
 	/* May vote, as the only member: an operator lets this node go on alone
 	 * after a majority was lost (rescue.h). */
@@ -332,9 +351,11 @@ struct raft_snapshot_meta {
 	struct raft_stamp stamp;
 };
 
-/* The floor: the last entry that a node ever made durable. It is remembered
- * when the disk has lost that entry or an earlier one (repair.h). The index is
- * 0 if nothing was lost. */
+/*
+ * The floor: the last entry that a node ever made durable. A node stores it
+ * when its disk has lost entries, and does not stand for election until its log
+ * reaches that entry again (repair.h). The index is 0 if nothing was lost.
+ */
 struct raft_floor {
 	uint64_t index;
 	uint64_t term;
@@ -442,9 +463,12 @@ struct raft_message {
 			/* The leader asked for this election, so there was no
 			 * pre-vote. Voters do not read this flag. */
 			bool transfer;
-			/* The candidate's release knows promises, by which
-			 * followers renew a leader's lease. It waits for such
-			 * leases to end before it commits (G8). */
+			/*
+			 * The candidate's release knows that followers' answers
+			 * (promises) can renew a leader's lease. As leader, the
+			 * candidate will wait for such a lease to end before it
+			 * commits (G8).
+			 */
 			bool promises;
 			uint64_t last_index;
 			uint64_t last_term;
@@ -458,9 +482,11 @@ struct raft_message {
 			/* In a granted vote: the voter has neither heard a
 			 * leader nor led since raft_new(). */
 			bool cold;
-			/* The time since the voter last helped to renew a
-			 * leader's lease by a promise (renewal.h); 0 if the
-			 * voter does not tell it. */
+			/*
+			 * The time since the voter last agreed to renew a
+			 * leader's lease (renewal.h); 0 if the voter does not
+			 * tell it.
+			 */
 			int64_t promise_age_ns;
 		} vote_reply;
 		struct {
@@ -487,9 +513,12 @@ struct raft_message {
 			 * that is not told. */
 			uint64_t needed_index;
 			struct raft_budget budget;
-			/* The new end of the leader's lease, on the leader's
-			 * raw clock; 0 if no renewal is asked for. The follower
-			 * echoes the value as its promise (renewal.h). */
+			/*
+			 * The leader asks to renew its lease up to this time on
+			 * its own raw clock; 0 if it does not ask. By echoing
+			 * the value, the follower promises that a new leader
+			 * will wait for that lease (renewal.h).
+			 */
 			int64_t renewal_ns;
 			/* Commits are late, but the majority is catching up
 			 * (U-11). */
@@ -525,19 +554,26 @@ struct raft_message {
 			struct raft_budget budget;
 			/* No client of the sender needs the log (idle.h). */
 			bool idle;
-			/* The election timeout that the sender's round trips
-			 * give (heartbeat.h); 0 if it is not told. */
+			/*
+			 * The sender's election timeout, as computed from its
+			 * measured round trips (heartbeat.h); 0 if it is not
+			 * told.
+			 */
 			int64_t patience_ns;
 			/* The error bound of the sender's clock; 0 if it has
 			 * none. */
 			int64_t bound_ns;
 			bool reads; /* the sender's release has reader leases */
-			/* The sender's release can renew the leader's lease by
-			 * promises (renewal.h). */
+			/*
+			 * The sender's release can renew the leader's lease by
+			 * echoing renewal_ns (renewal.h).
+			 */
 			bool promises;
-			/* The last lease end that the sender heard from the
-			 * leader, repeated as its promise; 0 if it heard
-			 * none. */
+			/*
+			 * The end of the leader's lease, echoed from its last
+			 * request for a renewal; 0 if there was none. The echo
+			 * promises that a new leader will wait for that lease.
+			 */
 			int64_t renewal_ns;
 			/* The number of the sender's session: a time in which
 			 * it follows one leader without a break. A reader lease
@@ -595,10 +631,12 @@ struct raft_message {
 	};
 };
 
-/* Returns a copy of an AppendEntries without entries and without a place in the
- * log, so that it is never refused (E16). AppendEntries must otherwise arrive
- * in order. If a message with is_heartbeat must wait behind entries, the host
- * also sends this copy ahead of them. */
+/*
+ * Returns a copy of an AppendEntries that may overtake earlier messages (E16).
+ * The copy has no entries and a previous_index of 0, so it is never refused.
+ * Other AppendEntries must arrive in order. If a message with is_heartbeat is
+ * queued behind entries, the host also sends this copy ahead of them.
+ */
 struct raft_message raft_overtaking_heartbeat(const struct raft_message *append);
 
 /* A node is idle after this long without a client (idle.h). */
@@ -617,7 +655,8 @@ enum raft_event_type {
 	RAFT_EV_PROPOSE,	/* clients want commands appended */
 	RAFT_EV_READ,		/* a client wants a linearizable read point */
 	RAFT_EV_RTT,		/* a fresh round-trip measurement of a peer */
-	RAFT_EV_PEER_LOST,	/* hint: peer's raftd died or its link was reset */
+	/* A hint that a peer's raftd has died, or that its link was reset. */
+	RAFT_EV_PEER_LOST,
 	/* A peer's supervisor reports that its raftd is dead. */
 	RAFT_EV_DEATH,
 	RAFT_EV_SNAPSHOT_TAKEN, /* storaged holds a durable snapshot */
@@ -641,8 +680,11 @@ enum raft_event_type {
 	 * voters are not affected. Before the first such event, the host counts
 	 * as having all data. */
 	RAFT_EV_FILLING,
-	/* A client waits for a command that was forwarded to the leader. Repeat
-	 * the event within RAFT_IDLE_AFTER_NS. */
+	/*
+	 * A client waits for a command that was forwarded to the leader, so
+	 * this node must not count as idle. While the client waits, repeat the
+	 * event within RAFT_IDLE_AFTER_NS.
+	 */
 	RAFT_EV_NEEDED,
 	RAFT_EV_RECALLED,	/* the answer to one of effects.recalls */
 	/* Sets this node's budget, a limit on the rate of log traffic. A
@@ -666,7 +708,8 @@ struct raft_recall {
 struct raft_recalled {
 	struct raft_recall asked;
 	struct raft_snapshot_meta previous;
-	const struct raft_entry *entries; /* borrowed until effects.send is done */
+	/* borrowed until the host has sent the messages in effects.send */
+	const struct raft_entry *entries;
 	/* The number of entries read; 0 if the disk lacks them, or lacks
 	 * `previous`. */
 	uint32_t count;
@@ -799,7 +842,8 @@ struct raft_event {
 		const struct raft_recalled *recalled; /* RECALLED */
 		bool filling;			 /* FILLING */
 		struct raft_budget budget;	 /* BUDGET */
-		int64_t lease_ns;		 /* LEASE: the wanted duration */
+		/* LEASE: the wanted lease duration */
+		int64_t lease_ns;
 	};
 	/* TRANSFER: an operator insists. The peer becomes leader even if its
 	 * disk or link is slow or its clock is unusable. It does not hand over
@@ -929,8 +973,10 @@ struct raft_config {
 	int64_t lease_ns;
 	/* rho: the most by which the rates of any two raw clocks differ. */
 	uint32_t max_rate_ppb;
-	/* How long a clock page still shows cluster time after the leader whose
-	 * clock gave that time is gone; 0 means for ever. */
+	/*
+	 * When a leader is gone, timesyncd goes on publishing the time of that
+	 * leader's clock for this long; 0 means for ever.
+	 */
 	int64_t holdover_ns;
 	/* The most entries under way to one follower. */
 	uint32_t inflight_entries_max;
@@ -999,9 +1045,11 @@ void raft_step(struct raft *raft, const struct raft_event *event,
 
 int64_t raft_deadline_ns(const struct raft *raft);
 
-/* Returns the raw time until which a leader's lease may rest on a promise of
- * this node, its answer to a renewal of that lease. A release before 0.18.0
- * ignores promises, so it must not run in this node's place before then (G11).
+/*
+ * A follower that agrees to renew a leader's lease promises that the next
+ * leader will wait for that lease. Returns the raw time at which this node's
+ * promises end. A release before 0.18.0 ignores promises, so it must not run in
+ * this node's place before then (G11).
  */
 int64_t raft_promised_until_ns(const struct raft *raft);
 
@@ -1125,8 +1173,11 @@ struct raft_view {
 	struct raft_stamp base_stamp;
 	uint64_t snapshot_index;
 	uint64_t log_bytes; /* payload of the entries after the snapshot */
-	/* The payload bytes before first_index, and up to commit_index. Both
-	 * count from the start of this process. */
+	/*
+	 * Two running totals of the log's payload bytes, counted since this
+	 * process started. first_bytes covers the entries before first_index,
+	 * and commit_bytes those up to commit_index.
+	 */
 	uint64_t first_bytes, commit_bytes;
 	/* the leader's limit on the rate of log traffic */
 	struct raft_budget budget;
@@ -1182,14 +1233,21 @@ struct raft_view {
 	int64_t epoch_raw_ns;
 	/* On the leader: the timeline's value at that instant. */
 	int64_t epoch_ts_ns;
-	/* On the leader: how far wall clocks moved the epoch's start ahead,
-	 * after all nodes were down (I4). */
+	/*
+	 * On the leader: the amount by which it advanced cluster time by the
+	 * voters' wall clocks, because all nodes had been down (I4).
+	 */
 	int64_t epoch_guessed_ns;
-	/* On the leader: readers must not see this epoch's time yet, because no
-	 * quorum knows an interval for that time (I14). */
+	/*
+	 * On the leader: clients must not see the time of its clock yet. First
+	 * a quorum must know bounds for that time, so that a successor can
+	 * continue above it (I14).
+	 */
 	bool epoch_hidden;
-	/* The epoch for whose time this node knows an interval even without
-	 * timesyncd; 0 if there is none. */
+	/*
+	 * The last leader's term (epoch) for whose clock this node has upper
+	 * and lower bounds, even without timesyncd; 0 if there is none.
+	 */
 	uint64_t reckoned_epoch;
 	int64_t election_timeout_ns;
 	enum raft_timeout_from election_timeout_from;
@@ -1202,8 +1260,11 @@ struct raft_view {
 	/* The longest silence of the present leader; 0 if there was none
 	 * yet. */
 	int64_t leader_silence_max_ns;
-	/* Why this node draws its election wait at random; "" if it waits for
-	 * its turn by cluster time (slots.c). */
+	/*
+	 * Followers normally stand for election one after another, at moments
+	 * set by cluster time (slots.c). This says why this node uses a random
+	 * wait instead; "" if it does not.
+	 */
 	const char *slots_why;
 	int64_t heartbeat_ns;
 	enum raft_heartbeat_from heartbeat_from;
@@ -1227,9 +1288,11 @@ struct raft_view {
 	struct raft_handed_over handed_over;
 	enum raft_standing standing;
 	uint64_t membership_index;
-	/* The members in their order, and then the removed nodes that are still
+	/*
+	 * The members in their order, and then the removed nodes that are still
 	 * being told of their removal. The host keeps its link to a node while
-	 * it is listed here. */
+	 * it is listed here. Only the leader knows all of these fields.
+	 */
 	struct raft_peer_view {
 		uint32_t id;
 		bool member;
@@ -1260,7 +1323,6 @@ struct raft_view {
 		bool awaited;
 		/* when the peer last lost entries */
 		struct raft_went_back went_back;
-	/* Only the leader knows all of these fields. */
 	} peers[RAFT_PEERS_MAX];
 	uint32_t peer_count;
 	struct raft_counters {

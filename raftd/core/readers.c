@@ -132,10 +132,12 @@ void readers_tell(struct raft *raft, struct raft_message *reply)
 	raft->reader.told_index = raft->verified_index;
 }
 
-/* Returns true if this follower should tell the leader now which entries it has
- * received. Such a receipt costs an extra message. So none is sent while the
- * disk still writes the entries of the last receipt: the answer after that
- * write will carry the news. */
+/*
+ * Returns true if this follower should tell the leader now which entries it has
+ * received. Such a report costs an extra message. So none is sent while the
+ * disk is still writing the entries that were last reported. The answer that
+ * follows that write will report the new entries too.
+ */
 bool readers_owes_receipt(const struct raft *raft)
 {
 	return raft->verified_index > raft->reader.told_index &&

@@ -7,8 +7,8 @@
  *       inherited commands that are not known to be committed. Only storaged
  *       knows what a command changes, so storaged gets the lease and the end of
  *       that region. A read that comes to the core follows G5.
- *   G5  Otherwise a quorum must answer a round that began after the read arrived
- *       (thesis 6.4). The read index includes the limbo region.
+ *   G5  Otherwise a quorum must answer a round that began after the read
+ *       arrived (thesis 6.4). The read index includes the limbo region.
  *   I10 After the lease was given up, only later entries give a new one.
  *   G6  A read that finds the lease past its half renews it, by promises
  *       (renewal.h) or else by an entry. Reads marked as patient do not.

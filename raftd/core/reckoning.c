@@ -51,10 +51,12 @@ static bool is_better(const struct raft_reckoning *a,
 	return a->time.high_ns <= b->time.high_ns;
 }
 
-/* Returns true if `other` shows a later time than `best` allows, and is to be
- * believed. A machine whose clocks stood still during a pause has too early a
- * time, and does not know it. So the later time wins, unless `best` is sure and
- * `other` is not. */
+/*
+ * Returns true if `other` lies wholly after the interval `best`, and should
+ * replace it. The later time normally wins: a machine that was paused has too
+ * early a time, and does not know it. The exception is that `best` is sure and
+ * `other` is not.
+ */
 static bool overrules(const struct raft_reckoning *other,
 		      const struct raft_reckoning *best)
 {
@@ -76,8 +78,10 @@ struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 		return best;
 	if (overrules(&other, &best) && reckoning_is_bounded(&best) &&
 	    !reckoning_is_bounded(&other)) {
-		/* `other` is only a lower bound, but lies above all of best's
-		 * interval. So its time is an upper bound for best's epoch too.
+		/*
+		 * `other` is only a lower bound, but lies above the whole
+		 * interval `best`. So it is also an upper bound for the time
+		 * that `best` describes.
 		 */
 		best.time = other.time;
 		best.carried = false;
@@ -85,9 +89,11 @@ struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 		return best;
 	}
 	if (overrules(&other, &best)) {
-		/* Each leader's timeline begins above the earlier ones. So
-		 * `other`, which has the later time, may take the later epoch
-		 * too. */
+		/*
+		 * Each leader's clock starts above the times of earlier
+		 * leaders. `other` has the later time, so it may also be given
+		 * the later leader's term (epoch).
+		 */
 		if (other.epoch < best.epoch) {
 			other.epoch = best.epoch;
 			other.carried = false;

@@ -22,11 +22,16 @@ struct reckoning_rates {
 	int64_t loss_ppb, gain_ppb;
 };
 
-/* Returns the reckoning (an interval for cluster time) advanced to a later
- * instant, steady_ns. The interval widens by `rates`, but only for
- * config->holdover_ns; after that its trust falls to DOUBTED. By then no clock
- * page shows that leader's time any longer. Without this limit, a cluster that
- * was off for a week would start two minutes ahead. */
+/*
+ * Returns the reckoning (an interval for cluster time) advanced to a later
+ * instant, steady_ns.
+ *
+ * The interval widens by `rates`, but only for config->holdover_ns; after that
+ * its trust falls to DOUBTED. By then no node publishes the time of that
+ * leader's clock any longer. A new leader starts at the interval's upper end.
+ * So without this limit, a cluster that was off for a week would start two
+ * minutes ahead.
+ */
 struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
 				   int64_t steady_ns,
 				   struct reckoning_rates rates,

@@ -8,10 +8,15 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* The longest lease that followers' answers (promises) renew. A longer lease is
- * renewed by log entries, which takes less than one entry a second. This limit
- * also bounds how long a node waits for its own promises to end, after a start
- * and before a stop (G9, G11). */
+/*
+ * A follower's answer can renew the leader's lease, and is then a promise that
+ * the next leader will wait. That is done only for leases up to this length. A
+ * longer lease is renewed by log entries, which takes less than one entry a
+ * second.
+ *
+ * The limit also bounds how long a node waits for its own promises to end,
+ * after a start and before a stop (G9, G11).
+ */
 #define RENEWAL_DURATION_MAX_NS (2500 * NS_PER_MS)
 
 static bool is_renewable(int64_t duration_ns)
@@ -29,9 +34,12 @@ void renewal_start_leading(struct raft *raft)
 
 bool renewal_is_possible(const struct raft *raft)
 {
-	/* Do not renew by promises if a voter's release does not know them. If
-	 * that voter stood for election, the other nodes would have to refuse
-	 * their votes until their promises are over (G10). */
+	/*
+	 * Followers' answers (promises) must not renew the lease if some
+	 * voter's release is too old for that. As leader, that voter would not
+	 * wait for the lease. So the other nodes would have to refuse it their
+	 * votes until the lease is over (G10).
+	 */
 	for (uint32_t i = 0; i < raft->members.count; i++)
 		if (members_votes(&raft->members, i) &&
 		    raft->peers[i].progress.cannot_promise)
@@ -95,9 +103,12 @@ void renewal_hear_follower(struct raft *raft, struct progress *progress,
 	if (end_ns <= progress->renewal_raw_ns ||
 	    end_ns > raft->renewal.asked_raw_ns)
 		return;
-	/* A follower's promise counts only once it has stored the entry with
-	 * the lease duration. It must refuse its vote to a candidate of an
-	 * older release for that duration (G10). */
+	/*
+	 * A follower's answer renews the lease only once the follower has
+	 * stored the entry that sets the lease duration. The follower needs
+	 * that duration: for so long, it must refuse its vote to a candidate of
+	 * an older release (G10).
+	 */
 	if (progress->match_index < raft->window.lease.index)
 		return;
 	progress->renewal_raw_ns = end_ns;

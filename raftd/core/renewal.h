@@ -38,8 +38,10 @@ void renewal_tell_follower(const struct raft *raft,
 			   struct raft_message *append);
 void renewal_hear_follower(struct raft *raft, struct progress *progress,
 			   const struct raft_message *reply);
-/* Returns the raw time from which no known promise supports a lease of this
- * duration. */
+/*
+ * Returns the raw time at which a lease of this duration is surely over, if the
+ * latest known answer of a follower (promised_raw_ns) has renewed it.
+ */
 int64_t renewal_over_from(const struct raft *raft, int64_t duration_ns);
 
 /* A follower calls this for each append. Returns true if the append asks to
@@ -51,9 +53,11 @@ bool renewal_hear_leader(struct raft *raft, const struct raft_message *append);
  * (G9). */
 void renewal_assume_promise(struct raft *raft);
 
-/* These three carry promises through an election. renewal_allows_vote() returns
- * false if the candidate's release would not wait for a lease that this node's
- * promise may still support. */
+/*
+ * These three make a new leader wait for a lease that its voters have helped to
+ * renew. renewal_allows_vote() returns false if such a lease may still last,
+ * and the candidate's release would not wait for it.
+ */
 bool renewal_allows_vote(const struct raft *raft,
 			 const struct raft_message *vote);
 void renewal_tell_candidate(const struct raft *raft,

@@ -29,13 +29,17 @@ void repair_start(struct raft *raft, const struct raft_floor *floor);
 
 bool repair_is_active(const struct raft *raft);
 
-/* Returns true if a candidate whose log ends at this entry reaches the floor,
- * or if there is no floor. */
+/*
+ * Returns true if this node has lost no entries, or if a candidate whose log
+ * ends at this entry is at least as up to date as our log was before the loss.
+ */
 bool repair_allows_vote(const struct raft *raft, uint64_t last_index,
 			uint64_t last_term);
 
-/* Call it after every event. Clears the floor when the durable log has reached
- * it. */
+/*
+ * Call it after every event. Ends the repair when the durable log has reached
+ * the floor, its last entry before the loss.
+ */
 void repair_advance(struct raft *raft);
 
 /* While lost entries are still missing, adds to an answer how much of the log

@@ -72,8 +72,11 @@ static bool lease_died(const struct raft *raft, uint64_t term)
 	return false;
 }
 
-/* Returns true if every voter of this membership has dropped any reader lease
- * from the leader of granted_term. That leader itself holds no reader lease. */
+/*
+ * Returns true if no voter of this membership can still answer reads by a lease
+ * that the leader of granted_term gave it. That leader itself need not be
+ * checked, because it grants such leases only to followers.
+ */
 static bool have_dropped(struct raft *raft,
 			 const struct raft_membership *membership,
 			 uint64_t granted_term)
@@ -109,16 +112,17 @@ static bool readers_are_gone(struct raft *raft, uint64_t granted_term)
 		have_dropped(raft, &before, granted_term));
 }
 
-/* Returns true if no node can read by an earlier leader's lease any more, so
+/*
+ * Returns true if no node can read by an earlier leader's lease any more, so
  * that our first commit need not wait. The old leader, which made the entry at
  * `last`, must have died or given up its lease. It had committed an entry of
  * its own, so its predecessors' leases were over by then (G2).
  *
- * But another node may have led between the old leader and us, have left
- * nothing in our log, and still read by the old lease. There was no such leader
- * if no term lies between. Nor was there one if none of our voters led or voted
- * for another node after the old term, because that leader would have needed a
- * quorum too (I10).
+ * But another node may have led after the old leader, without leaving an entry
+ * in our log. That node could still read by the old lease. Either of two facts
+ * excludes it (I10). The first is that our term directly follows the old one.
+ * The second is that none of our voters led, or voted for another node, after
+ * the old term; that leader would have needed one of them.
  */
 static bool commit_lease_given_up(struct raft *raft, uint64_t last)
 {
@@ -191,9 +195,11 @@ void replicate_advance_commit(struct raft *raft)
 	uint64_t reached = readers_received(
 		raft, members_reached(&raft->members, match));
 
-	/* Nothing can be committed, so no commit waits for an old lease. An
-	 * earlier wait ends too, if a follower has lost entries (repair.c) or
-	 * the members have changed. */
+	/*
+	 * Nothing can be committed now, so cancel the timer for the end of an
+	 * old leader's lease. That timer may be running if a follower has since
+	 * lost entries (repair.c), or the members have changed.
+	 */
 	if (reached <= raft->commit_index ||
 	    log_term_at(&raft->log, reached) != raft->term) {
 		raft->c1_deadline_raw_ns = RAFT_NEVER;
@@ -368,9 +374,12 @@ static bool takes_recalled(const struct progress *p)
 	       p->match_index >= MIN(p->lagging.sent_after, p->next_index - 1);
 }
 
-/* Serves a follower whose next entry has left the memory. Messages without
- * entries name the entry before next_index, so that a refusal reveals a lost
- * message. That entry's term must come from the disk too. */
+/*
+ * Serves a follower whose next entry is only on our disk. A heartbeat to it
+ * names the entry before next_index as its previous entry. The follower then
+ * refuses the heartbeat if an earlier message was lost. The term of that
+ * previous entry must be read from the disk too.
+ */
 static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
 {
 	const bool known = p->lagging.previous.index == p->next_index - 1;

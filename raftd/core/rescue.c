@@ -6,12 +6,13 @@
 
 bool raft_may_rescue(const struct raft *raft)
 {
-	/* A rescue lets this node go on alone. It may be repeated if the log
-	 * was damaged during an earlier rescue: no peers could repair the log,
-	 * so the second rescue accepts the loss.
+	/*
+	 * A rescue lets this node go on alone. A second rescue is allowed if
+	 * the log was damaged during the first. No peer is left to repair the
+	 * log, so the second rescue accepts the loss.
 	 *
-	 * The next start must find this node in the membership, so the entry
-	 * that names this node has to be durable.
+	 * The entry with the newest membership must be durable, because the
+	 * next start must find this node among the members.
 	 */
 	return founding_is_done(raft) &&
 	       (!configure_is_in_rescue(raft) || repair_is_active(raft)) &&

@@ -133,8 +133,10 @@ bool setting_makes_sense(const struct raft_entry *entry)
 
 /* ---- when leases are over ---- */
 
-/* Describes the entry at `index` for judging its age. An entry that has left
- * the memory counts as received at the same time as the last entry that left.
+/*
+ * Returns the stamp and the time of receipt of the entry at `index`, for
+ * judging its age. If the entry is no longer in memory, the time of receipt is
+ * that of the last entry that was dropped from memory.
  */
 static struct lease_entry entry_at(const struct raft *raft, uint64_t index,
 				   struct raft_stamp stamp)

@@ -36,19 +36,27 @@ struct backlog_claim {
 struct backlog_policy {
 	struct backlog_claim absent;
 	struct backlog_claim catching_up;
-	/* Segments that no member needs stay for reuse while all segment files
-	 * together have at most this size. The file system must also keep
-	 * absent.free_bytes free. Three files always stay. */
+	/*
+	 * Segments that no member needs stay for reuse, on two conditions. All
+	 * segment files together have at most this size, and the file system
+	 * keeps absent.free_bytes free. Three files always stay.
+	 */
 	uint64_t pool_bytes;
-	/* The default of the option storage.reserve; UINT64_MAX if the option
-	 * is set. The free_bytes of both claims include that default. On a
-	 * copy-on-write file system, the backlog keeps a larger reserve instead
-	 * (common/os/cow.h). */
+	/*
+	 * The free space that the option storage.reserve demands by default;
+	 * UINT64_MAX if the user has set that option. `absent` and
+	 * `catching_up` include this amount in their free_bytes. On a
+	 * copy-on-write file system, the backlog replaces it by a larger amount
+	 * (common/os/cow.h).
+	 */
 	uint64_t default_reserve_bytes;
 };
 
-/* A segment, and the range of entries that can be read from it. Other segments
- * may hold truncated entries with the same indexes. */
+/*
+ * A segment file, and the range of log entries to read from it. Other segments
+ * may hold older entries with the same indexes, which a truncation has made
+ * invalid.
+ */
 struct backlog_place {
 	struct wal_extent extent;
 	uint64_t index;

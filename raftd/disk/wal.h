@@ -37,8 +37,10 @@
 
 struct wal;
 
-/* The content of the log: entries in order and without gap. The caller of wal_open()
- * owns it; the entries' data lives in `buffers`. */
+/*
+ * The content of the log: entries in order and without gap. The caller of
+ * wal_open() owns it; the entries' data lives in `buffers`.
+ */
 struct wal_log {
 	uint64_t log_id;
 	/* The snapshot that last replaced all entries of the log; index 0 if
@@ -68,8 +70,10 @@ struct wal_known {
 	/* The last entry that a durable snapshot covers. Damage to entries up
 	 * to there loses nothing. */
 	struct raft_snapshot_meta covered;
-	/* The last entry that was durable before an earlier damage, while the
-	 * log has not reached that entry again. */
+	/*
+	 * If earlier damage has destroyed entries that are not all back yet:
+	 * the last entry that was durable before that damage.
+	 */
 	struct raft_floor floor;
 };
 

@@ -46,9 +46,11 @@ RFS_MUST_USE enum rfs_err wal_load(struct wal_reading *reading);
 /* The place of a record in a segment. */
 struct wal_place wal_survey_place(const struct wal_reading *reading,
 				  size_t segment, uint64_t offset);
-/* Returns true if the bad record at reading->end, in the last segment, was once
- * durable. Only a record that was written after the bad record's sync proves
- * that. */
+/*
+ * Returns true if the bad record at reading->end, in the last segment, was once
+ * durable. The only proof is a good record from a later write, because that
+ * write began after the bad record was synced.
+ */
 bool wal_survey_was_durable(const struct wal_reading *reading);
 /* Returns the offset up to which a torn write may have left bytes after
  * reading->end. Returns 0 if all that follows is old content, from before the
@@ -59,13 +61,19 @@ uint64_t wal_survey_torn_end(const struct wal_reading *reading);
  * if the only mark is bad, and CORRUPT if both are. */
 RFS_MUST_USE enum rfs_err wal_survey_mark(const struct wal_reading *reading,
 					  struct wal_mark_image *mark);
-/* Finds the floor: the latest entry that was ever durable, by all that can be
- * read after reading->end. Returns CORRUPT if the floor cannot be known. */
+/*
+ * Finds the floor: the latest entry that was ever durable. It examines all that
+ * is still readable after the damage at reading->end. Returns CORRUPT if the
+ * floor cannot be known.
+ */
 RFS_MUST_USE enum rfs_err wal_survey_floor(const struct wal_reading *reading,
 					   struct raft_floor *floor);
-/* Finds a place after the damage from which reading may go on, because a
- * snapshot covers all that may be lost before it. *last_index is the log's last
- * index there. Returns false if there is no such place. */
+/*
+ * Finds a place after the damage at which reading may go on. That is allowed if
+ * a snapshot covers every entry before that place, so that the damage loses
+ * nothing. *last_index gets the log's last index there. Returns false if there
+ * is no such place.
+ */
 bool wal_survey_resume(const struct wal_reading *reading, struct wal_end *at,
 		       uint64_t *last_index);
 
