@@ -49,8 +49,9 @@ struct claim {
 	uint32_t since_sec;
 	bool waits;
 	/*
-	 * The process waits only for the answer to the command that carries
-	 * this note, and not for another lock.
+	 * True if the process has just asked for the lock, with the command
+	 * that carries this note. It waits only for that command's answer, and
+	 * not for another process's lock.
 	 */
 	bool is_next;
 	char program[CLAIMS_PROGRAM_BYTES];

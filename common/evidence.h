@@ -46,8 +46,8 @@
 enum evidence_worth {
 	EVIDENCE_ABSENT = 0, /* the host was not heard, or has no vote */
 	/*
-	 * The clock booted with a date before one that the cluster has already
-	 * reached. It may be set forward.
+	 * At boot, the clock showed an earlier date than the cluster had
+	 * already reached. So its date is wrong, and it may be set forward.
 	 */
 	EVIDENCE_LOST = 1,
 	EVIDENCE_BOOTED = 2, /* nobody has changed the clock since boot */
@@ -63,9 +63,9 @@ enum evidence_worth {
 	EVIDENCE_KEPT = 4,
 	EVIDENCE_SET = 5, /* somebody has set the clock to another time */
 	/*
-	 * Somebody set the clock, and raftfs has steered it back. That setting
-	 * counts only when deciding whether an administrator has set most
-	 * clocks (EVIDENCE_WORD).
+	 * Somebody set the clock, and raftfs has steered it back. Such a clock
+	 * is no evidence for the date. It counts only in the test whether an
+	 * administrator has set most hosts' clocks (EVIDENCE_WORD).
 	 */
 	EVIDENCE_UNDONE = 6,
 };
@@ -125,9 +125,10 @@ struct evidence_verdict {
 	 */
 	struct interval date;
 	/*
-	 * No clock may be stepped to a time before this. It equals
-	 * evidence.past_ns, unless there is stronger evidence than clocks that
-	 * nobody has set since boot.
+	 * No clock may be stepped to a time before this. Normally it is
+	 * evidence.past_ns, the latest time that the cluster has reached. It is
+	 * EVIDENCE_LEAST_NS if stronger evidence overrules that time: UTC, an
+	 * administrator, or a majority of clocks that were set or synchronised.
 	 */
 	int64_t floor_ns;
 	/*

@@ -39,28 +39,37 @@
 #define FILETIME_SHIFT_MAX_NS (INT64_MAX / 2)
 
 /*
- * The state of the shift, the offset that turns the stamp of a log entry into
- * file time. In a zeroed struct, file time equals the stamp.
+ * File time is the timestamp of a log entry plus an offset, the "shift". This
+ * struct holds the present shift, and how it changes. In a zeroed struct the
+ * shift is 0.
  */
 struct filetime {
 	int64_t shift_ns;
 	/*
-	 * shift_ns slews towards target_ns. Once `line` is in use (line.serial
-	 * is not 0), the two are equal.
+	 * shift_ns slews towards target_ns, as long as line.serial is 0.
+	 * Afterwards `line` alone says how the shift changes, and target_ns
+	 * equals shift_ns.
 	 */
 	int64_t target_ns;
-	/* If `line` is in use: the log stamp at which the shift is shift_ns. */
+	/*
+	 * If line.serial is not 0: the log timestamp at which the shift has the
+	 * value shift_ns.
+	 */
 	int64_t ts_ns;
 	struct shiftline line;
 };
 
 enum filetime_move {
-	/* Beginning SHIFTLINE_LEAD_NS later, the shift changes at slew_ppb for
-	 * the duration amount_ns. */
+	/*
+	 * Slews file time, after a delay of SHIFTLINE_LEAD_NS. Its offset from
+	 * the log's timestamps (the shift) then changes at the rate slew_ppb,
+	 * for the duration amount_ns.
+	 */
 	FILETIME_ANNOUNCE = 1,
 	/*
-	 * Like FILETIME_ANNOUNCE, but the slew begins at once. For clusters
-	 * whose nodes publish the time of an external reference to programs.
+	 * Like FILETIME_ANNOUNCE, but the slew begins at once. It is used if
+	 * programs get their time from an external reference such as UTC, and
+	 * so do not rely on the announced shift.
 	 */
 	FILETIME_BEND = 2,
 	/*
@@ -71,10 +80,10 @@ enum filetime_move {
 	/* Like FILETIME_STEP, but also if file time then jumps back. */
 	FILETIME_STEP_BACK = 4,
 	/*
-	 * Like FILETIME_BEND, but the new rates may lie outside the present
-	 * band, the 1000 ppm range that the rate normally keeps. That breaks
-	 * what nodes have published about the future shift, so it counts as a
-	 * step.
+	 * Like FILETIME_BEND, but for a large change of the rate. Normally the
+	 * shift's rate stays within a range of 1000 ppm (the "band"), and nodes
+	 * promise that to programs. This move may leave the band. It breaks
+	 * that promise, so it is counted as a step of the clock.
 	 */
 	FILETIME_TURN = 5,
 };
@@ -83,7 +92,10 @@ enum filetime_move {
 
 struct filetime_order {
 	enum filetime_move move;
-	/* The order is valid only while filetime.line.serial has this value. */
+	/*
+	 * The order is valid only while filetime.line.serial has this value,
+	 * that is, until another order is applied.
+	 */
 	uint32_t serial;
 	int64_t amount_ns;
 	int32_t slew_ppb;
@@ -97,28 +109,30 @@ struct filetime_order {
 struct filetime filetime_advance(struct filetime time, int64_t elapsed_ns);
 
 /*
- * Like filetime_advance(), for the step to the first stamp of a new epoch, when
- * the stamps begin to follow another clock. Stamps may jump to the wall clock
- * then. Unless `time.line` is in use, the gap uses up a positive shift, which
- * would otherwise count twice.
+ * Like filetime_advance(), for the first log entry of a new epoch, in which the
+ * log's timestamps follow another node's clock. The timestamps may then jump
+ * forward to the wall clock. A positive shift (file time minus timestamp) may
+ * have made up for the same lag already. So the shift is reduced by the size of
+ * the jump, at most to 0. That is done only while time.line.serial is 0.
  */
 struct filetime filetime_enter_epoch(struct filetime time, int64_t elapsed_ns);
 
 /*
- * Sets the value towards which the shift slews; does nothing if time->line is
- * in use. The shift jumps to the target if that is over FILETIME_STEP_NS ahead,
- * or if step_back is set. Only in that last case can file time go back.
+ * Sets the target towards which the shift (file time minus log timestamp)
+ * slews. Does nothing unless time->line.serial is 0. The shift jumps to the
+ * target if the target is more than FILETIME_STEP_NS ahead, or if step_back is
+ * set. File time can go back only with step_back.
  */
 void filetime_aim(struct filetime *time, int64_t target_ns, bool step_back);
 
 /*
- * Applies an order to change the shift or its rate. *time is the state at the
- * log stamp ts_ns. Errors:
- * - STALE: order->serial is not that of the present line.
- * - BUSY: the line changes its rate within the next SHIFTLINE_LEAD_NS, and that
- *   part must stay as it is.
- * - INVALID: the order is not a step, but its rates leave the present band of
- *   1000 ppm.
+ * Applies an order to change the shift (file time minus log timestamp) or its
+ * rate. *time is the state at the timestamp ts_ns. Errors:
+ * - STALE: order->serial is out of date, because another order came first.
+ * - BUSY: an earlier order changes the rate within the next SHIFTLINE_LEAD_NS,
+ *   and that change must stay as announced.
+ * - INVALID: the order is not a step, but its rates lie outside the range of
+ *   1000 ppm that the rate must keep between steps.
  */
 RFS_MUST_USE enum rfs_err filetime_steer(struct filetime *time, int64_t ts_ns,
 					 const struct filetime_order *order);

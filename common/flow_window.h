@@ -39,13 +39,17 @@ struct flow_window {
 	/* Time of the last progress; 0 before the first. */
 	int64_t moved_ns;
 	/*
-	 * When the last transfer was completed, or when the path last stopped
-	 * being idle.
+	 * The later of two times: when a transfer was last completed, and when
+	 * a transfer last began on an idle path.
 	 */
 	int64_t served_ns;
 	/* The latest start time of any completed transfer. */
 	int64_t newest_ns;
-	/* Decaying sums: the path was busy for pace_ns to carry pace_bytes. */
+	/*
+	 * The path's measured speed: it was busy for pace_ns to carry
+	 * pace_bytes. Both sums are halved at each completed transfer, so old
+	 * samples fade.
+	 */
 	int64_t pace_ns;
 	uint64_t pace_bytes;
 };
@@ -74,8 +78,8 @@ void flow_window_moved(struct flow_window *window, int64_t now_ns);
 /*
  * Returns for how long a transfer that began at begun_ns has seen no progress.
  * Progress of other transfers counts too, because this one may be queued behind
- * them. That stops once this one was overtaken: a transfer that began more than
- * delay_ns later has been completed.
+ * them. Their progress stops counting once a transfer that began more than
+ * delay_ns after this one is complete.
  */
 int64_t flow_window_silent_ns(const struct flow_window *window,
 			      int64_t begun_ns, int64_t now_ns);

@@ -32,9 +32,9 @@ struct holders {
 
 /*
  * Returns true if copies of file data on the members in the bit mask `set` are
- * enough for a write. They must be a majority of the voters, where each node in
- * holders->joining may stand in for one witness. The caller adds
- * holders->excused to `set`.
+ * enough for a write. Those members must be a majority of the voters. A copy on
+ * a node in holders->joining may replace the copy on one witness. The caller
+ * adds holders->excused to `set`.
  */
 bool holders_suffice(const struct holders *holders, uint32_t set);
 

@@ -63,10 +63,11 @@ struct locktable {
 	size_t count;
 	size_t capacity;
 	/*
-	 * Use the rules of log formats before 14, so that replaying such
-	 * entries gives the same results. Under these rules a request also
-	 * waits behind earlier requests, unless its own owner blocks those.
-	 * Each release also needs a free slot in the table.
+	 * If true, the table uses the rules of log formats before 14, so that
+	 * replaying such entries gives the same results. Under these rules, a
+	 * request also waits for earlier waiting requests, except for those
+	 * that wait for a lock of its own owner. Each release also needs a free
+	 * slot in the table.
 	 */
 	bool old_rules;
 };

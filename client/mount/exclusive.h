@@ -11,8 +11,11 @@
 struct exclusive {
 	struct mount *mount;
 	struct worker_thread thread;
-	/* The session in which the mount became the owner of its root, before
-	 * mount(2); 0 once it has ended. No change is sent in this session. */
+	/*
+	 * Before mount(2), the mount uses a separate session to become the
+	 * owner of its root directory. This is that session; 0 once it has
+	 * ended. No change of a file is sent in it.
+	 */
 	uint64_t first_session;
 	/* The cluster has confirmed the ownership for this process's
 	 * session. */
@@ -23,9 +26,12 @@ struct exclusive {
  * before it has a session. */
 void exclusive_init(struct exclusive *exclusive, struct mount *mount);
 
-/* Makes a new mount the owner of its root, and starts no thread. If the root
- * has another owner, this waits until that owner's session ends, or fails when
- * that session is renewed. Prints any error, and returns an exit status. */
+/*
+ * Makes a new mount the only owner of its root directory, and starts no thread.
+ * If another mount owns the directory, this waits until that mount's session
+ * ends. It fails if that mount renews its session, and so is alive. Prints any
+ * error, and returns an exit status.
+ */
 int exclusive_take(struct exclusive *exclusive, const char *dir);
 
 /* Like exclusive_take(), for a stopped mount, through a separate connection

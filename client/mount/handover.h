@@ -59,8 +59,9 @@ void handover_revive(struct handover *handover,
 /*
  * Executes the new program if another thread has asked for a hand-over. The
  * main thread calls this after REQUESTS_WAKE_SIGNAL. Only the main thread may
- * call execve(2): from another thread, that call ends the main thread. The
- * child process that restarts a crashed mount would take that for a crash.
+ * call execve(2). If another thread called it, the kernel would end the main
+ * thread first. The child process that watches the mount would take that for a
+ * crash, and restart the mount.
  */
 void handover_execute_if_asked(struct handover *handover);
 

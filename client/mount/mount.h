@@ -105,9 +105,10 @@ void mount_destroy(void *userdata);
  * used, a hook checks whether other clients have changed files that have cached
  * writes (Q9).
  *
- * delegates_or_lends is for -o commit and -o lease. With it, a call first waits
- * for the changes that the mount has made locally before (H7). It also makes
- * the kernel drop the cached attributes that the call changes (K12).
+ * Set delegates_or_lends if the mount makes changes locally (-o commit), or
+ * lets the kernel cache attributes (-o lease). Each call then first waits until
+ * the earlier local changes are committed (H7). It also makes the kernel drop
+ * the cached attributes that the call changes (K12).
  */
 void mount_guard_calls(struct mount *mount, bool delegates_or_lends);
 
@@ -239,9 +240,9 @@ void data_forget_pages(void *ctx, uint64_t ino);
 void data_resume(struct mount *mount, struct mountstate_open *record);
 void dir_resume(struct mountstate_open *record);
 /*
- * Gives an open directory the record about its listing that an earlier process
- * has saved. Call it after dir_resume(). Returns true if the directory exists
- * and has taken the record.
+ * The mount's earlier process has saved a note about the listing of an open
+ * directory. This gives the note to that directory; call it after dir_resume().
+ * Returns true if the directory exists and has taken the note.
  */
 bool dir_adopt(struct mountstate_note *note);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,

@@ -37,8 +37,8 @@ bool remotemount_hides(struct mount *mount, uint64_t dir);
 
 /*
  * Checks that the caller may open the file with these flags. Sets *version to
- * the file's version, unless the mount keeps the file locally under a directory
- * delegation.
+ * the file's version in the cluster. *version is not set if the mount has its
+ * own copy of the file, under a directory delegation.
  */
 RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount,
 					   struct raftfs *fs, uint64_t ino,

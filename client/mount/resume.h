@@ -14,8 +14,8 @@
 struct resume {
 	struct mount *mount;
 	/*
-	 * This process was the child that watches for a crash, and has
-	 * restarted the mount.
+	 * True if the mount's previous process has died, and the child process
+	 * that watched it has restarted the mount.
 	 */
 	bool is_restart;
 	/* If false, the previous process has handed over in good order. */

@@ -49,9 +49,12 @@ void stopped_answer(const struct stopped *stopped,
 void stopped_check(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 
-/* Saves the changes that can no longer be sent. `reply` is the answer to a
- * commit request: if the mount has stopped, it becomes a failure that says
- * where the changes were saved. */
+/*
+ * Saves the changes that can no longer be sent, as local files. `reply` holds
+ * the answer to a control request for a commit. If the mount has stopped, this
+ * function replaces that answer by an error that says where the changes were
+ * saved.
+ */
 void stopped_amend(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 

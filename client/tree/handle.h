@@ -176,9 +176,11 @@ bool handle_is_same(const struct handle *a, const struct handle *b);
 RFS_MUST_USE enum rfs_err handle_match_attr(struct handle *file,
 					    const struct raftfs_attr *want);
 
-/* Give `to` the extended attributes of `from`, and no others. With
- * `keeps_privileges` false, the attributes that vouch for the content, such as
- * capabilities, are left out. */
+/*
+ * Gives `to` the extended attributes of `from`, and no others. If
+ * `keeps_privileges` is false, attributes that are valid only for the file's
+ * present content, such as capabilities, are left out.
+ */
 RFS_MUST_USE enum rfs_err handle_match_xattrs(const struct handle *from,
 					      const struct handle *to,
 					      bool keeps_privileges);

@@ -30,10 +30,13 @@ struct place {
 	bool wants_dir; /* the path ends with a slash */
 };
 
-/* Resolves a path in the cluster, or on this host if fs is NULL. Only the last
- * name may be missing, and not as the target of a link. Returns ACCESS for a
- * link that is unsafe to follow. After an error place_close() is allowed, but
- * not needed. handle_take_cause() explains errors. */
+/*
+ * Resolves a path in the cluster, or on this host if fs is NULL. The path's
+ * last name need not exist; all others must. A symbolic link that is followed
+ * must have an existing target. Returns ACCESS for a link that is unsafe to
+ * follow. After an error place_close() is allowed, but not needed.
+ * handle_take_cause() explains errors.
+ */
 RFS_MUST_USE enum rfs_err place_open(struct raftfs *fs, const char *path,
 				     enum place_link last, struct place *place);
 

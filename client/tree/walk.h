@@ -64,16 +64,17 @@ struct walk_verb {
 	bool visits_extra; /* also visit names that only the target has */
 	/*
 	 * If not 0, directories are listed in batches of about this many names.
-	 * Allowed only for a walk that has one thread and only a target tree,
-	 * which is in the cluster.
+	 * That is allowed only if the walk has one thread, no source tree, and
+	 * a target tree in the cluster.
 	 */
 	size_t batch_names;
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
 	/*
 	 * The remaining callbacks may be NULL. choose() supplies the sorted
-	 * names of a source directory, in place of its listing. It may mix
-	 * inodes of the present tree with those of an earlier one, so source
-	 * and target may then share directories.
+	 * names of a source directory, in place of its listing. It may supply
+	 * inodes from both the present tree and an earlier one, such as a
+	 * snapshot. The source may then contain directories that are also in
+	 * the target.
 	 */
 	enum rfs_err (*choose)(struct walk *walk, const struct walk_item *dir,
 			       struct listing *names);
@@ -140,8 +141,9 @@ RFS_MUST_USE enum rfs_err walk_descend(struct walk *walk,
 
 /*
  * Looks item->to up by name again; call it after STALE. A user other than root
- * can use an inode number only after a lookup, and only a limited number of
- * lookups is remembered (raftfs.h, "by inode").
+ * may use an inode number only after looking its name up. Only a limited number
+ * of lookups is remembered, so an old one must be repeated (raftfs.h, "by
+ * inode").
  */
 RFS_MUST_USE enum rfs_err walk_reach_again(const struct walk_item *item);
 

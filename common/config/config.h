@@ -55,10 +55,10 @@ struct config_node {
 	uint8_t key[CONFIG_KEY_BYTES]; /* Ed25519 public key */
 	enum role role;
 	/*
-	 * Only for a witness, a node that normally keeps no file data. If true,
-	 * it counts towards the majority that a write needs, although it stores
-	 * no copy (STORAGE.md N6). This flag is only in the log, and in no
-	 * configuration file.
+	 * Applies only to a witness, a node that normally keeps no file data.
+	 * If true, the witness counts towards the majority that a write needs,
+	 * although it stores no copy (STORAGE.md N6). This flag is only in the
+	 * log, and in no configuration file.
 	 */
 	bool is_excused;
 };
@@ -184,14 +184,18 @@ struct config {
 		int64_t sync_interval_ns;
 		uint32_t min_peers;
 		uint32_t max_peers;
-		/* Whether a file sets the three options above. Only then do
-		 * they apply to NTP servers. */
+		/*
+		 * Each flag is true if a configuration file sets the option of
+		 * that name, above. These options always apply to the other
+		 * nodes. They apply to NTP servers only if they are set.
+		 */
 		bool sync_interval_set, min_peers_set, max_peers_set;
 		/*
-		 * Whether a file sets timeout, void_after, max_rtt and
-		 * max_slew. Only an option that is set also applies to the
-		 * error bound against UTC, or to the steering of the host's
-		 * clock.
+		 * Each flag is true if a configuration file sets the option of
+		 * that name, below. These options always apply to the time
+		 * within the cluster. Only if they are set do they also apply
+		 * to the time from UTC sources, or (max_slew) to the steering
+		 * of the host's clock.
 		 */
 		bool timeout_set, void_after_set, max_rtt_set, max_slew_set;
 		int64_t timeout_ns;
@@ -201,8 +205,8 @@ struct config {
 		uint32_t burst; /* Time exchanges with a peer in one round. */
 		double max_rate_ppm;
 		/*
-		 * 0 stands for max_rate_ppm; read it with
-		 * config_bound_growth_ppm().
+		 * 0 means the same as max_rate_ppm. config_bound_growth_ppm()
+		 * returns the value in effect.
 		 */
 		double bound_growth_ppm;
 		double max_slew_ppm;
@@ -254,8 +258,11 @@ struct config {
 		int64_t election_timeout_max_ns;
 		int64_t heartbeat_min_ns;
 		int64_t heartbeat_idle_ns;
-		/* The duration of leases that this node sets when it leads; 0
-		 * turns leases off. */
+		/*
+		 * The duration of Raft leases, during which a node answers
+		 * reads without asking a majority. The leader's value applies
+		 * to the whole cluster. 0 turns leases off.
+		 */
 		int64_t lease_ns;
 		/*
 		 * The nodes that may answer reads without asking the leader, as
@@ -363,7 +370,8 @@ struct config {
 		bool enabled;
 		char address[HOST_BYTES];
 		/*
-		 * TCP; 0 for the number of time_port (config_metrics_port()).
+		 * The TCP port. With 0, the same number as this node's
+		 * time_port is used (config_metrics_port()).
 		 */
 		uint16_t port;
 		/*
@@ -431,9 +439,10 @@ RFS_MUST_USE enum rfs_err config_load_fd(int fd, const char *path,
 
 /*
  * Like config_load_fd(), for the configuration that the supervisor passes to a
- * daemon. Its nodes may come from members.conf, so it is accepted even if
- * `join` or raft.readers refer to nodes that have left. Errors are logged.
- * Warnings are not, because the supervisor has already printed them.
+ * daemon. The list of nodes may come from members.conf, and may have changed
+ * since raftfs.conf was written. So it is no error if `join` or raft.readers
+ * refers to nodes that have left. Errors are logged. Warnings are not, because
+ * the supervisor has already printed them.
  */
 RFS_MUST_USE enum rfs_err config_load_handed(int fd, struct config *config);
 

@@ -43,7 +43,8 @@ enum option_flags {
 	 */
 	OPTION_AGREED = 2,
 	OPTION_FIXED = 4,   /* a reload may not change it; AGREED implies it */
-	OPTION_SECONDS = 8, /* a duration that needs no unit */
+	/* a duration that may be written without a unit, in seconds */
+	OPTION_SECONDS = 8,
 	OPTION_ANY = 16,    /* an address that may be 0.0.0.0 or :: */
 	OPTION_EMPTY = 256, /* an address that may be "" */
 	/*

@@ -28,14 +28,16 @@ void config_share_print_section(const struct config *config,
 enum config_carry {
 	CONFIG_CARRY_NOTHING,
 	/*
-	 * Keep all options but those that the cluster decides. These are the
-	 * options on which nodes must agree, raft.readers, the clients, and the
-	 * bucket if the cluster names another.
+	 * Keep the options that concern only this host. The cluster decides the
+	 * others: the options on which nodes must agree, raft.readers, and the
+	 * client sections. It also decides the object store's bucket, if it
+	 * uses another bucket than this file names.
 	 */
 	CONFIG_CARRY_HOST,
 	/*
-	 * For a new cluster: keep all options except the node sections, those
-	 * that the new configuration sets, and raft.readers if it names nodes.
+	 * For a new cluster: keep all options, with three exceptions. These are
+	 * the node sections, the options that the new configuration sets, and
+	 * raft.readers if it names nodes.
 	 */
 	CONFIG_CARRY_ALL,
 };

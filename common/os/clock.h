@@ -13,10 +13,10 @@ int64_t clock_raw_ns(void);
 int64_t clock_wall_ns(void);
 
 /*
- * The clock of leases and sessions: CLOCK_MONOTONIC_RAW, plus the time in
- * suspend, plus a leap for each migration of the virtual machine
+ * Returns the clock for leases and sessions: CLOCK_MONOTONIC_RAW plus the time
+ * in suspend. It also jumps forward at each migration of the virtual machine
  * (vmclock_leap_ns()). No time daemon slews it. Its readings are valid only in
- * this process and its forks, and not for the kernel.
+ * this process and its forks; do not pass them to the kernel.
  */
 int64_t clock_boot_ns(void);
 
@@ -33,8 +33,10 @@ int64_t clock_monotonic_ns(void);
 /* The CPU time that this process has used. */
 int64_t clock_process_ns(void);
 
-/* The functions below may miss suspends that are shorter than this in total,
- * because they read two clocks one after the other. */
+/*
+ * The functions below may miss suspends whose total is shorter than this. They
+ * compare two clocks, which cannot be read at the same instant.
+ */
 #define CLOCK_SLEEP_UNSEEN_NS 200000
 
 /*

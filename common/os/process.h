@@ -8,10 +8,12 @@
 
 #include "common/err.h"
 
-/* Send one sd_notify(3) datagram, e.g. "READY=1\nSTATUS=leader of term 3", to
- * NOTIFY_SOCKET; nothing happens when the variable is unset. Never blocks, and
- * is lost when the receiver's queue is full; but READY=1, which is sent only
- * once, waits for room, up to a second at a time. */
+/*
+ * Sends one sd_notify(3) datagram, such as "READY=1", to NOTIFY_SOCKET. Does
+ * nothing if that variable is unset. The call does not block, so the datagram
+ * is lost if the receiver's queue is full. The exception is READY=1, which is
+ * sent only once: the call then waits for room, up to a second at a time.
+ */
 void process_notify(const char *state);
 
 /* Sets umask 077 and no_new_privs, takes stdin from /dev/null, and ignores

@@ -31,10 +31,12 @@
  * time (X9). */
 #define HANDED_NS (400 * NS_PER_MS)
 
-/* Listing this many names costs about as much as one commit. The mount requests
- * only directories up to a limit of names. That limit doubles whenever the
- * commits of the directory's recent changes have cost as much as listing that
- * many names. */
+/*
+ * Listing this many names costs about as much as one commit. The mount requests
+ * a directory's delegation only if the directory has no more names than a
+ * limit. The limit doubles once the directory's recent commits have cost as
+ * much as a listing of that size.
+ */
 #define NAMES_PER_CHANGE 256u
 #define NAMES_MAX	 (8 * DELEGATIONS_DIR_MAX)
 
@@ -55,9 +57,12 @@ static bool is_delegated(struct deleg_core *core, uint64_t dir)
 	       deleg_tree_place(core->tree, dir, &change) == DELEG_TREE_HERE;
 }
 
-/* Returns true for a kind of change, such as a write, that counts only once for
- * each inode when the activity in a directory is measured. A program that
- * creates or rewrites one file makes several such changes. */
+/*
+ * The mount counts the changes in a directory to measure its activity. Returns
+ * true if this kind of change, such as a write, counts only once for each
+ * inode. A program that creates or rewrites one file makes several such
+ * changes.
+ */
 static bool counts_once(const struct deleg_core_visit *visit)
 {
 	const struct command *command = visit->command;
@@ -127,10 +132,12 @@ bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit)
 	       (op == COMMAND_SETATTR && !visit->is_open);
 }
 
-/* Returns true if the visited directory gets a new hard link. Such a change is
- * ignored in guessing which subtree a program walks. cp -al walks only its
- * source. If its target counted too, the mount would acquire the common
- * ancestor of both. */
+/*
+ * Returns true if the change creates a hard link in the visited directory. Such
+ * a change is ignored in guessing which subtree a program walks, because cp -al
+ * walks only its source tree. If its target tree counted too, the mount would
+ * acquire the common ancestor of both trees.
+ */
 static bool gets_link(const struct deleg_core_visit *visit)
 {
 	return visit->command->op == COMMAND_LINK &&
@@ -253,9 +260,12 @@ static enum deleg_core_stage stage_if_not_held(struct deleg_core_goal goal)
 	return goal.only_asks ? DELEG_CORE_NEEDLESS : DELEG_CORE_GRANTING;
 }
 
-/* Returns the stage at which an acquire begins. A file whose attributes the
- * tree already has (an adopted file) is not adopted again: another thread may
- * have just adopted it, and may be writing to it. */
+/*
+ * Returns the stage at which an acquire begins. For a file, an acquire "adopts"
+ * it: it copies the file's attributes into the mount's tree. No file is adopted
+ * twice, because another thread may have just adopted it and may be writing to
+ * it.
+ */
 static enum deleg_core_stage first_stage(struct deleg_core *core,
 					 struct deleg_core_goal goal)
 {
@@ -268,8 +278,10 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 		return is_active && !deleg_tree_is_adopted(core->tree, goal.ino)
 			       ? DELEG_CORE_ASKING
 			       : DELEG_CORE_NEEDLESS;
-	/* The directory was removed in the tree, and the cluster may not know
-	 * that yet. */
+	/*
+	 * A program has removed the directory in the mount's local copy, and
+	 * the cluster may not know that yet.
+	 */
 	if (is_active &&
 	    deleg_tree_place(core->tree, goal.ino, &change) == DELEG_TREE_AWAY)
 		return DELEG_CORE_NEEDLESS;
@@ -277,8 +289,10 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 					   : stage_if_not_held(goal);
 }
 
-/* Starts an acquire that has waited in the queue. The lease counts from now,
- * which is before the first request. */
+/*
+ * Starts an acquire that has waited in the queue. The delegation's time limit
+ * (its lease) is measured from now, before the first request is sent.
+ */
 static void start(struct deleg_core *core, struct deleg_core_now now,
 		  struct deleg_core_acquire *acquire)
 {
@@ -297,8 +311,10 @@ static void request_numbers(uint64_t number,
 	request->length = NUMBERS;
 }
 
-/* The acquire waits until no change is under way outside the delegation,
- * because the listing could miss that change. */
+/*
+ * An acquire starts only when no change that bypasses the delegation is under
+ * way. The listing of the directory could otherwise miss that change.
+ */
 enum deleg_core_acquire_step
 deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 			struct deleg_core_acquire *acquire,
@@ -600,8 +616,11 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 	if (acquire->is_new) {
 		is_good = is_good &&
 			  begin_delegation(core, now, acquire, session);
-		/* A request for a grant that got no answer may also have
-		 * created a delegation. */
+		/*
+		 * Return the delegation that this failed acquire may have
+		 * created. A request that got no answer may have created one
+		 * too.
+		 */
 		if (!is_good &&
 		    (acquire->number != 0 || acquire->err == RFS_ERR_UNKNOWN))
 			deleg_core_return_unused(core, acquire->number);

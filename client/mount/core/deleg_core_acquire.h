@@ -36,8 +36,10 @@ struct deleg_core_heat {
 struct deleg_core_goal {
 	uint64_t ino;
 	bool is_file;
-	/* Acquire the inode only if the delegation covers it already; ask for
-	 * no grant. */
+	/*
+	 * Do not ask the cluster to delegate anything more. Load the inode only
+	 * if the present delegation already covers it.
+	 */
 	bool only_asks;
 	/* Request no inode numbers with a new delegation. They are requested
 	 * when a change first creates an inode. */
@@ -129,7 +131,7 @@ struct deleg_core_acquire {
 	uint64_t cookie;
 	enum deleg_core_stage stage;
 	enum rfs_err err;
-	enum deleg_core_obstacle obstacle; /* the cause of `err` */
+	enum deleg_core_obstacle obstacle; /* why the cluster has refused */
 	/* The acquire begins a new delegation. If false, it extends the present
 	 * one. */
 	bool is_new;
@@ -140,9 +142,11 @@ struct deleg_core_acquire {
 	uint64_t first_ino;
 	struct deleg_core_lease lease;
 	struct raftfs_attr attr;
-	/* The inode's quota and extended attributes, encoded as in
+	/*
+	 * The inode's quota and extended attributes, encoded as in
 	 * storaged/core/session/hold_terms.h. deleg_core_acquire_end() frees
-	 * them. */
+	 * this buffer.
+	 */
 	uint8_t *terms;
 	size_t terms_bytes;
 	/* The pages of the listing. The driver frees them after

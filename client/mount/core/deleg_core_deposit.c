@@ -12,8 +12,11 @@
  * batch arrives for too long. */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
-/* The longest write that is sent inside its batch while a witness node cannot
- * keep up with the data in the log (N10). Longer writes may become deposits. */
+/*
+ * Data inside a batch goes into the log, which witness nodes store too. While a
+ * witness cannot keep up with the log (N10), only writes up to this size are
+ * sent inside their batch. Longer writes may be sent separately, as deposits.
+ */
 #define SPARING_INLINE_BYTES KIB
 
 /* The "backlog", which is the data in uncommitted deposits, is limited to what
@@ -27,9 +30,12 @@
 #define GROUPS	 3u
 #define AGAIN_NS (250 * NS_PER_MS)
 
-/* Uncommitted deposits may fill an eighth of the free disk space that exceeds
- * ROOM_MARGIN_BYTES. The write cache has the same rule
- * (client/mount/file/headroom.h). */
+/*
+ * Deposits (data that is sent before its batch) occupy disk space before they
+ * are committed. The mount subtracts ROOM_MARGIN_BYTES from the free space, and
+ * lets them fill an eighth of the rest. The write cache has the same rule
+ * (client/mount/file/headroom.h).
+ */
 #define ROOM_MARGIN_BYTES (32 * MIB)
 #define ROOM_SHARES	  8u
 #define ROOM_VALID_NS	  (100 * NS_PER_MS)
@@ -105,10 +111,13 @@ static bool fills_group(const struct deleg_core_stream *stream,
 		       backlog_bytes_max(stream) / GROUPS;
 }
 
-/* Returns when the deposit may be sent. The node syncs a group of deposits when
- * it gets the request that is marked as the group's last. Whether the newest
- * deposit is the last is not known yet. So that deposit is held back until
- * another one follows, or until its group must be sent. */
+/*
+ * Returns when the deposit may be sent. Deposits are sent in groups, and the
+ * last request of a group is marked so that the node syncs its disk. The mount
+ * cannot know yet whether the newest deposit will be the last of its group. So
+ * it holds that deposit back until another one follows, or until the group must
+ * be sent.
+ */
 static int64_t send_raw_ns(const struct deleg_core *core,
 			   const struct deposit *deposit, bool is_latest)
 {
@@ -159,9 +168,12 @@ struct deposit *deleg_core_deposit_next(struct deleg_core *core,
 	return deposit;
 }
 
-/* Updates stream->link_bytes, the estimate of how much data the cluster accepts
- * in BACKLOG_NS. An answer within that time never lowers the estimate: if
- * little data was in flight, the time shows only the latency. */
+/*
+ * Updates stream->link_bytes, the estimate of how much data the cluster accepts
+ * in BACKLOG_NS. An answer that came sooner than BACKLOG_NS never lowers the
+ * estimate. With little data in flight, the duration shows only the latency,
+ * and not the bandwidth.
+ */
 static void fit_backlog(struct deleg_core_stream *stream,
 			const struct deposit *deposit, int64_t now_ns)
 {

@@ -23,8 +23,10 @@ void deleg_core_deposit_room(struct deleg_core *core, struct deleg_core_now now,
  * none. */
 size_t deleg_core_deposit_window_bytes(const struct deleg_core *core);
 
-/* Returns the length up to which a write is sent inside its batch, and never as
- * a deposit. */
+/*
+ * Returns the length up to which a write's data always travels inside its batch
+ * of commands. Only longer writes may be sent ahead of the batch, as deposits.
+ */
 size_t deleg_core_deposit_inline_bytes(const struct deleg_core *core);
 
 /* Returns true if writers must wait, because the uncommitted deposits have

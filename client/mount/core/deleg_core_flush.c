@@ -11,9 +11,12 @@
 
 #define AGE_MIN_NS (5 * NS_PER_SEC)
 #define AGE_MAX_NS (30 * NS_PER_SEC)
-/* A delegation is not ended for its age before the duration of this many
- * commits has passed (within the limits above). Beginning a new delegation
- * costs a program such as cp -r about ten commits. */
+/*
+ * The mount keeps a delegation for at least the duration of this many commits
+ * before it ends it for its age. That time is limited by AGE_MIN_NS and
+ * AGE_MAX_NS. Ending it sooner would be wasteful, because a new delegation
+ * costs a program such as cp -r about ten commits.
+ */
 #define AGE_COMMITS 150
 #define WALK_DIRS   8u
 
@@ -33,9 +36,11 @@ static int64_t renewal_raw_ns(const struct deleg_core *core)
 	return core->lease.start.raw_ns + core->lease.whole_ns / 3;
 }
 
-/* Returns when the unsent changes must be sent. If there are none, returns the
- * time for a change made now, so that a new change need not wake the sending
- * thread. */
+/*
+ * Returns when the unsent changes must be sent. If there are none, returns the
+ * time at which a change made now would be due. The sending thread sleeps no
+ * longer than that, so a new change need not wake it.
+ */
 static int64_t changes_due_raw_ns(const struct deleg_core *core, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&core->outbox);
@@ -99,10 +104,12 @@ static bool send_return(struct deleg_core *core,
 	return true;
 }
 
-/* Returns true if the mount must ask the cluster whether the write cache's data
- * may still be sent (H13). That is so if the cluster may have broken the
- * delegation, and the cache has data from before the end of the lease. The
- * question is an empty batch with COMMAND_HOLD_LATE. */
+/*
+ * Returns true if the mount must ask the cluster whether the write cache's data
+ * may still be sent (H13). It must ask if the cluster may have revoked the
+ * delegation, and the cache has data that was written before the delegation
+ * expired. To ask, the mount sends an empty batch with COMMAND_HOLD_LATE.
+ */
 static bool must_ask(const struct deleg_core *core, struct deleg_core_now now)
 {
 	const struct deleg_core_lease *lease = &core->lease;
@@ -119,14 +126,16 @@ bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now)
 	       core->state == DELEG_CORE_ENDING && must_ask(core, now);
 }
 
-/* Fills in the request for a batch. Its parts (commands) are repeated until
- * there is an answer; the cluster skips those that it already has. Any attempt
- * may be the one that took effect, so the renewed lease counts from the first
- * attempt.
+/*
+ * Fills in the request for a batch. The batch's commands ("parts") are sent
+ * again until there is an answer; the cluster skips those that it already has.
+ * A batch also renews the delegation's lease. Any attempt may be the one that
+ * took effect, so the new lease is measured from the first attempt.
  *
  * If `batch` is NULL, the request only ends the delegation or renews its lease.
- * The end is never sent together with parts, because the cluster forgets its
- * count of parts at the end.
+ * A request that ends the delegation never has commands. The cluster could not
+ * recognise their repetition, because it forgets its count of commands when the
+ * delegation ends.
  */
 static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		       const struct outbatch *batch,
@@ -177,9 +186,12 @@ static bool sleep_until(int64_t raw_ns, int64_t *due_raw_ns)
 static bool is_worth_repeating(enum rfs_err err);
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data);
 
-/* Handles the failure of a deposit whose data the next command to send needs.
+/*
+ * The data of a large write is sent before its command, as a "deposit". This
+ * function handles a failed deposit whose command is the next one to send.
  * After an outage or a full disk the deposit is repeated, because programs were
- * told that the write succeeded. Any other error loses the unsent changes. */
+ * told that the write succeeded. Any other error loses the unsent changes.
+ */
 static void judge_first_deposit(struct deleg_core *core)
 {
 	struct deposit *deposit = core->outbox.deposits;
@@ -195,11 +207,15 @@ static void judge_first_deposit(struct deleg_core *core)
 	give_up(core, deposit->err, false);
 }
 
-/* While the next command waits for its deposit, renews the lease by empty
- * batches. There are two exceptions. While earlier commands have an unknown
- * outcome, an empty batch might not renew the lease. And an ENDING delegation
- * whose deposits fail is left to expire, because it would otherwise keep all
- * other clients out. */
+/*
+ * Call while the next command cannot be sent, because its data (a deposit) is
+ * not stored yet. Renews the delegation's lease by empty batches meanwhile,
+ * except in two cases:
+ * - Earlier commands have an unknown outcome. An empty batch might then not
+ *   renew the lease.
+ * - The delegation is ENDING, and its deposits fail. It is left to expire,
+ *   because it would otherwise keep all other clients out.
+ */
 static bool await_deposit(struct deleg_core *core, struct deleg_core_now now,
 			  DistributedFs__FileRequest *request,
 			  int64_t *due_raw_ns)
@@ -265,10 +281,12 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 
 /* --- answers --- */
 
-/* Returns true if a request that has failed with this error should be sent
- * again. NOSPC usually comes from a leader whose log is full. If a command of
- * the batch has failed with such an error instead, the repeated batch gets
- * HOLD_LOST. */
+/*
+ * Returns true if a request that has failed with this error should be sent
+ * again. NOSPC usually comes from a leader whose log is full. The error may
+ * also come from one command inside the batch. The repetition then ends too,
+ * because the cluster answers it with HOLD_LOST.
+ */
 static bool is_worth_repeating(enum rfs_err err)
 {
 	switch (err) {
@@ -309,9 +327,12 @@ static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
 	deleg_core_begin_end(core);
 }
 
-/* At the end of a delegation, cancels the pause that follows a recall if the
- * delegation did enough work and the recall interrupted none. Hosts that take
- * turns with whole jobs need no pause. */
+/*
+ * Call at the end of a delegation. After a recall, the mount normally pauses
+ * before it takes a new delegation. This function cancels that pause if the
+ * delegation has carried enough changes, and the recall has interrupted no
+ * program. Hosts that take turns with whole jobs need no pause.
+ */
 static void judge_end(struct deleg_core *core, int64_t now_ns)
 {
 	const bool has_paid =
@@ -343,9 +364,12 @@ static void commit_parts(struct deleg_core *core, uint32_t parts)
 	}
 }
 
-/* Handles a successful batch. The renewed lease counts from the first attempt
- * to send the batch, because a repetition of commands that the cluster already
- * has does not renew the delegation. */
+/*
+ * Handles a successful batch, which has renewed the delegation's lease. The new
+ * lease is measured from the first attempt to send the batch. A later attempt
+ * may only have repeated commands that the cluster already had, and that renews
+ * nothing.
+ */
 static void batch_arrived(struct deleg_core *core,
 			  const struct deleg_core_flight *flight)
 {
@@ -370,9 +394,12 @@ static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
 			    SLICE_BYTES_MIN);
 }
 
-/* Sizes batches so that the cluster commits one in LONG_BATCH_NS, because the
- * commits of all other clients wait behind it. The time of a small batch is
- * mostly latency, so a small batch never lowers the size. */
+/*
+ * Adjusts the size of batches so that the cluster commits one batch in
+ * LONG_BATCH_NS. The commits of all other clients wait behind a batch. The
+ * commit time of a small batch is mostly latency, so measuring a small batch
+ * never lowers the size.
+ */
 static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 {
 	const uint64_t fitting =
@@ -388,9 +415,11 @@ static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 		core->slice_bytes = COMMAND_BATCH_MAX_BYTES;
 }
 
-/* Ends the delegation after the cluster has refused a request; unsent changes
- * are lost. The mount must still return it, because the cluster keeps a
- * delegation whose batch has failed. */
+/*
+ * Ends the delegation after the cluster has refused a request; unsent changes
+ * are lost. The mount must still give the delegation back, because the cluster
+ * keeps a delegation even after its batch has failed.
+ */
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data)
 {
 	if (!outbox_is_empty(&core->outbox) || loses_data)

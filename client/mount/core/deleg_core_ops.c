@@ -15,9 +15,11 @@
 /* The most bytes of unsent changes on a remote mount. This limit is lower,
  * because such a mount has only a limited time to send them after a recall. */
 #define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
-/* The most unsent changes. Their number is limited because even the smallest
- * change needs a record in the shared state. Sending starts at once when half
- * of this limit is reached. */
+/*
+ * The most unsent changes. Their number is limited because even the smallest
+ * change needs a record in the shared memory that survives a crash. Sending
+ * starts at once when half of this limit is reached.
+ */
 #define WAITING_CHANGES_MAX 65536u
 
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
@@ -175,9 +177,13 @@ static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 		core->change - core->committed > WAITING_CHANGES_MAX);
 }
 
-/* Returns true if the change may wait in the outbox. A change that relies on a
- * lock may wait only if the lock and the delegation belong to the same session.
- * Only the loss of that session stops the mount. */
+/*
+ * Returns true if the change may be acknowledged now and sent later. If the
+ * change relies on a file lock, the lock must belong to the delegation's
+ * session. When that session ends and the lock is lost, the mount stops and
+ * does not send the change. The loss of another session's lock would not stop
+ * the mount.
+ */
 static bool may_wait(const struct deleg_core *core,
 		     const struct deleg_core_change *change)
 {
@@ -237,9 +243,12 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 }
 
-/* Counts the change for its thread and its directory, to recognise bursts of
- * changes. The directory of a changed file is not known here, so
- * deleg_core_acquire_pays() counts such a change for the directory. */
+/*
+ * Counts the change, to recognise bursts of changes by one thread or in one
+ * directory. Only a change of names is counted for its directory here. For a
+ * change of a file the directory is not known yet, so deleg_core_acquire_pays()
+ * counts it.
+ */
 static void note_attempt(struct deleg_core *core, struct deleg_core_now now,
 			 struct deleg_core_change *change)
 {
@@ -331,9 +340,11 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 	return go_outside(core, now, change->command);
 }
 
-/* Returns true if the write or allocation is small enough for a batch. An
- * allocation reserves no disk space, but a large one goes to the node, which
- * checks that there is enough space. */
+/*
+ * Returns true if the write or fallocate(2) is small enough for a batch. A
+ * fallocate reserves no disk space. A large one is still sent to the node, so
+ * that the node checks whether there is enough space.
+ */
 static bool is_small(const struct deleg_core *core,
 		     const struct command *command)
 {
@@ -369,10 +380,12 @@ static struct command at_size(const struct command *asked, uint64_t size)
 	return command;
 }
 
-/* Returns true if the write should become a deposit, whose data is sent as a
- * chunk before its batch. That takes more successive syncs than a batch alone,
- * so it helps only programs that write much between their fsyncs. A large
- * append is excluded, because an append must stay one change. */
+/*
+ * Returns true if the write should become a deposit, whose data is sent as a
+ * chunk before its batch. The disks must then sync twice, for the chunk and for
+ * the batch. So deposits help only programs that write much between their
+ * fsyncs. A large append is excluded, because an append must stay one change.
+ */
 static bool wants_deposit(const struct deleg_core *core,
 			  const struct deleg_core_change *change,
 			  const struct command *write, uint64_t size)
@@ -387,9 +400,12 @@ static bool wants_deposit(const struct deleg_core *core,
 		is_small(core, write));
 }
 
-/* Divides a write so that each piece fits into one command and one aligned
- * window of window_bytes. Only the last piece marks the FUSE request as done,
- * so a crash in between makes the next process repeat the whole write (P1). */
+/*
+ * Divides a write into pieces. Each piece fits into one command, and crosses no
+ * file offset that is a multiple of window_bytes. Only the last piece marks the
+ * FUSE request as done. So after a crash in between, the mount's next process
+ * repeats the whole write (P1).
+ */
 static enum deleg_core_step perform_in_pieces(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct command piece,

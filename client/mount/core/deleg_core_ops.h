@@ -73,8 +73,10 @@ struct deleg_core_change {
 	 * `number` must reserve. */
 	struct reservation lack;
 	uint64_t number;
-	/* The reservation has failed, so the change goes to the cluster, which
-	 * checks the quota itself. */
+	/*
+	 * True if reserving room in a quota has failed. The change then goes to
+	 * the cluster, which checks the quota itself.
+	 */
 	bool is_unreserved;
 	bool has_asked_room;
 	/* The most data of this write in one deposit (a chunk that is sent
@@ -95,11 +97,14 @@ static inline bool deleg_core_is_write(const struct command *command)
 	return command->op == COMMAND_WRITE || command->op == COMMAND_FALLOCATE;
 }
 
-/* Like deleg_core_change(), for a WRITE or FALLOCATE. After DELEG_CORE_OUTSIDE,
- * do not call deleg_core_leave(). Instead, before the core is called again, the
- * callback core->bypassed_raw_ns must show that a write to the file is under
- * way. With COMMAND_APPEND, the data goes to the end that the file has in the
- * tree. */
+/*
+ * Like deleg_core_change(), for a WRITE or FALLOCATE. With COMMAND_APPEND, the
+ * data is appended at the file's size in the mount's copy.
+ *
+ * After DELEG_CORE_OUTSIDE, do not call deleg_core_leave(). The core learns of
+ * such a write through the callback core->bypassed_raw_ns instead. That
+ * callback must report the write as under way before the core is called again.
+ */
 enum deleg_core_step deleg_core_write(struct deleg_core *core,
 				      struct deleg_core_now now,
 				      struct deleg_core_change *change);
@@ -119,10 +124,12 @@ void deleg_core_reserve_heard(struct deleg_core *core,
  * has ended. */
 void deleg_core_leave(struct deleg_core *core);
 
-/* Call before the cluster changes the inode in a way that the tree cannot
- * follow. For a directory, this ends the delegation. For a file, the tree's
- * copy is no longer used, and the callback core->bypassed_raw_ns must show from
- * now on that the file is being changed. */
+/*
+ * Call before the cluster changes the inode in a way that the mount cannot
+ * repeat in its local copy. For a directory, this ends the delegation. For a
+ * file, the mount stops using its copy of the file. From then on, the callback
+ * core->bypassed_raw_ns must report that the file is being changed.
+ */
 void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 			  uint64_t ino);
 
@@ -139,9 +146,12 @@ bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
 		      uint64_t ino);
 
-/* Like deleg_core_knows(), but only for reading attributes. Also returns true
- * for a directory whose changes wait for free disk space, even after the end of
- * the lease, because paths lead through that directory (H24). */
+/*
+ * Like deleg_core_knows(), but only for reading attributes. It also returns
+ * true for a directory whose unsent changes wait for free disk space, even if
+ * the delegation has expired. Programs need that directory's attributes to
+ * resolve paths through it (H24).
+ */
 bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
 		      uint64_t ino);
 
@@ -150,12 +160,14 @@ bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 			uint64_t ino, struct raftfs_attr *attr);
 
-/* A read of an adopted file (one whose old content only the cluster has) need
- * not wait until the file's changes are committed (H4). Call
- * deleg_core_read_begin(), and read the range from the cluster without
- * deleg_core_barrier_begin(). deleg_core_read_end() then copies the delegated
- * writes over that data. If either function returns false, make an ordinary
- * read. */
+/*
+ * A read of a file whose old content only the cluster has, and whose recent
+ * writes only the mount has. Such a read need not wait until those writes are
+ * committed (H4). Call deleg_core_read_begin(), and read the range from the
+ * cluster without deleg_core_barrier_begin(). deleg_core_read_end() then copies
+ * the mount's writes over that data. If either function returns false, make an
+ * ordinary read.
+ */
 struct deleg_core_read {
 	uint64_t ino;
 	uint64_t offset;

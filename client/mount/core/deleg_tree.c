@@ -18,8 +18,10 @@
 
 /* These kinds of keys are in the range that storaged/core leaves to its caller
  * (KV_HOST_PREFIX). */
-/* Maps an inode whose content only the cluster has to the number of its last
- * change. */
+/*
+ * Key of an inode whose content is in the cluster, and not in this tree. The
+ * value is the number of the inode's last change.
+ */
 #define KEY_AWAY ((enum key_kind)0xf1)
 /* Maps a chunk to its inode and its data. */
 #define KEY_DATA    ((enum key_kind)0xf2)
@@ -48,16 +50,24 @@ struct deleg_tree {
 
 struct adopted {
 	uint64_t number;
-	/* The file's version at the adoption, which is when its attributes were
-	 * copied from the cluster. The kernel's pages of earlier versions are
-	 * out of date. */
+	/*
+	 * The file's version when it was adopted, that is, when its attributes
+	 * were copied from the cluster into this tree. Pages that the kernel
+	 * has cached from earlier versions are out of date.
+	 */
 	uint64_t version;
-	/* The tree's link_era at the adoption. The adoption ends when the
-	 * tree's value rises. 0 if the file had only one name. */
+	/*
+	 * The value of deleg_tree.link_era when the attributes were copied; 0
+	 * if the file had only one name. Once deleg_tree.link_era is higher,
+	 * the copied link count may be wrong, so the attributes are no longer
+	 * used.
+	 */
 	uint64_t link_era;
-	/* The smallest size that the file has had since the adoption. Below
-	 * this offset, a hole in the copy stands for old content that the
-	 * cluster has. */
+	/*
+	 * The smallest size that the file has had since its attributes were
+	 * copied from the cluster. Below this offset, a range without data in
+	 * this tree is not a hole: the cluster has its content.
+	 */
 	uint64_t old_bytes;
 	/* The allocated bytes below and above the offset old_bytes. The inode's
 	 * record counts only the extents in the copy. */
@@ -189,8 +199,11 @@ uint64_t deleg_tree_last_change(struct deleg_tree *tree, uint64_t ino)
 								: 0;
 }
 
-/* Records a change of the inode. A removed file becomes AWAY, so that a program
- * that still has it open goes on using it in the cluster. */
+/*
+ * Records a change of the inode. A removed file is marked as AWAY (only the
+ * cluster has its content). A program that still has the file open then uses it
+ * in the cluster.
+ */
 static void note_changed(struct deleg_tree *tree, uint64_t ino)
 {
 	uint64_t since;
@@ -396,9 +409,11 @@ void deleg_tree_disown_linked(struct deleg_tree *tree)
 	tree->link_era++;
 }
 
-/* Adopting a file copies its attributes into the tree. That is also done for a
- * link, rename or unlink, because programs look at a file after giving it a
- * name, and at its other names after removing one name. */
+/*
+ * To "adopt" a file is to copy its attributes from the cluster into the tree. A
+ * link, rename or unlink adopts the file too. Programs often look at a file
+ * after giving it a new name, and at its remaining names after removing one.
+ */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command)
 {
@@ -433,9 +448,12 @@ static bool empties(const struct command *command)
 	return command->op == COMMAND_SETATTR && cut_offset(command) == 0;
 }
 
-/* Returns true if the file is adopted, and the tree can make this change. The
- * tree cannot change the part of a sparse file that only the cluster has,
- * because st_blocks would be unknown afterwards. */
+/*
+ * Returns true if the tree has the file's attributes from the cluster (the file
+ * is "adopted"), and can make this change. The tree cannot overwrite or cut the
+ * old content of a sparse file. It does not know where the holes are, so it
+ * could not compute st_blocks afterwards.
+ */
 static bool can_change_adopted(struct deleg_tree *tree,
 			       const struct command *command)
 {
@@ -450,9 +468,11 @@ static bool can_change_adopted(struct deleg_tree *tree,
 	       cut_offset(command) >= adopted.old_bytes || empties(command);
 }
 
-/* Returns how many bytes of the range that the command replaces were allocated
- * under the delegation, beyond the file's old content. Returns 0 unless the
- * file is adopted. */
+/*
+ * The command overwrites or truncates a range of the file. Returns how many
+ * bytes of that range were written under the delegation, at offsets from
+ * adopted.old_bytes on. Returns 0 unless the file has a struct adopted.
+ */
 static uint64_t new_bytes_under(struct deleg_tree *tree,
 				const struct command *command)
 {
@@ -706,10 +726,13 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 
 /* --- quotas --- */
 
-/* Returns an upper bound for the file's bytes that only the cluster counts; a
- * chown charges them to the new owner. The tree lacks the extents that an
- * adopted file had before. And the cluster may count overwritten or truncated
- * extents for a while (struct inode_remap). */
+/*
+ * Returns an upper bound for the file's bytes that the cluster counts in
+ * quotas, but that this tree does not show. A chown charges them to the new
+ * owner. There are two kinds. The tree lacks the extents that a file had before
+ * the delegation. And the cluster may count overwritten or truncated extents
+ * for a while (struct inode_remap).
+ */
 static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 {
 	struct adopted adopted;
@@ -817,8 +840,11 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 {
 	struct adopted data;
 
-	/* A file that is not adopted gets version 0, because the tree numbers
-	 * its changes itself, and a version must be a log index. */
+	/*
+	 * attr->version must be a log index, but inode->version is only the
+	 * tree's own number of a change. So the version is 0, unless the file's
+	 * attributes were copied from the cluster (it is "adopted").
+	 */
 	if (!find_adopted(tree, inode->ino, &data))
 		data = (struct adopted){.new_allocated_bytes =
 						inode->allocated_bytes};

@@ -78,12 +78,16 @@ bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
  * not adopted. */
 uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
-/* Lets a file that is HERE grow beyond DELEG_TREE_FILE_BYTES_MAX. Call it
- * before deleg_tree_judge() for a write at the file's end. Such a "streamed"
- * file counts as adopted, but cannot be read from the copy. is_seam says that
- * the write begins a new chunk at an offset that is not a multiple of the chunk
- * size. After several such writes the file bypasses the delegation, because the
- * write cache merges writes better. */
+/*
+ * Lets a file whose content is in this copy grow beyond
+ * DELEG_TREE_FILE_BYTES_MAX. Call it before deleg_tree_judge() for a write at
+ * the file's end. The file is then "streamed": the copy keeps its attributes,
+ * but its data cannot be read from the copy.
+ *
+ * is_seam says that the write begins a new chunk at an offset that is not a
+ * multiple of the chunk size. After several such writes the file bypasses the
+ * delegation, because the write cache merges writes better.
+ */
 void deleg_tree_stream(struct deleg_tree *tree, const struct command *write,
 		       bool is_seam);
 bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino);
@@ -92,9 +96,12 @@ bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino);
  * copy. */
 bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
 
-/* Stops trusting the copied attributes of all files that had several names when
- * they were adopted. Call it before a name outside the delegation is removed or
- * replaced, because that name may belong to any of those files. */
+/*
+ * Call it before a name in a directory that is not delegated is removed or
+ * replaced. That name may be a hard link to any file with several names. So the
+ * tree stops using the attributes that it has copied from the cluster for all
+ * such files.
+ */
 void deleg_tree_disown_linked(struct deleg_tree *tree);
 
 /* Returns the file that should be adopted before this command; 0 if there is
@@ -172,10 +179,13 @@ void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
  * (DELEG_TREE_HERE), unless they say otherwise. */
 RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
 					      uint64_t ino, char **target);
-/* Reads file data from the copy, and sets *got to its length. This also works
- * for an adopted file, whose older content only the cluster has. `data` must
- * then already hold this range as the cluster had it at some time since the
- * adoption. */
+/*
+ * Reads file data from the copy, and sets *got to its length. This also works
+ * for a file whose older content only the cluster has (an "adopted" file). The
+ * caller must then first read the same range from the cluster into `data`, at
+ * any time after deleg_tree_adopt(). This function puts the newer writes over
+ * it.
+ */
 RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 					  uint64_t offset, void *data,
 					  size_t bytes, size_t *got);

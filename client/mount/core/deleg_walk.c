@@ -1,4 +1,7 @@
-/* Follows the common ancestor of the directories that programs change. */
+/*
+ * Recognises that a program works through a directory tree, by tracking the
+ * common ancestor of the directories that it changes.
+ */
 #include "client/mount/core/deleg_walk.h"
 
 #include <string.h>
@@ -81,10 +84,12 @@ static bool is_walk(const struct deleg_walk *walk)
 	       walk->dated_dir == walk->common.dirs[0];
 }
 
-/* Returns a key for the file that the command changes. A removal has only a
- * name, so the name is hashed. Returns 0 for creations and renames: a program
- * that saves one file makes several of those, and its write counts the file
- * anyway. */
+/*
+ * Returns a number that identifies the file which the command changes. A
+ * removal has only a name, so the name is hashed. Returns 0 for creations and
+ * renames, so that they are not counted. A program that saves one file makes
+ * several of those, and the file is counted at its write anyway.
+ */
 static uint64_t file_of(const struct command *command)
 {
 	if (command->op == COMMAND_UNLINK || command->op == COMMAND_RMDIR)

@@ -63,9 +63,11 @@ struct deleg_walk {
 	uint64_t file_count;
 	int64_t changed_raw_ns; /* when file_count last rose */
 
-	/* The path of the last walked subtree in which another client worked
-	 * too. No directory of this path is taken as a whole subtree before
-	 * shared_until_raw_ns. */
+	/*
+	 * The path of the last walked subtree in which another client worked
+	 * too. Before shared_until_raw_ns, the mount requests no delegation for
+	 * the whole subtree of any directory in this path.
+	 */
 	struct deleg_path shared;
 	int64_t shared_until_raw_ns;
 	struct recall_pause pause;
@@ -94,9 +96,12 @@ uint32_t deleg_walk_visit(struct deleg_walk *walk,
 			  const struct deleg_path *path,
 			  enum deleg_walk_step step, int64_t now_ns);
 
-/* Call after deleg_walk_visit(). Returns true if enough directories for a walk
- * were visited, but too few files were changed. The visited directory is then
- * worth acquiring at its first change, but its neighbours are not. */
+/*
+ * Call after deleg_walk_visit(). Returns true if a program may be starting to
+ * walk a tree: it has changed enough directories, but too few files so far. The
+ * mount should then acquire the visited directory at once, but no whole subtree
+ * yet.
+ */
 bool deleg_walk_may_begin(const struct deleg_walk *walk);
 
 /* Forgets the present walk. Call it when the delegation has ended. is_contested

@@ -35,8 +35,10 @@ static struct file_deleg_file *find_or_add(struct file_deleg *deleg,
 	return file;
 }
 
-/* Frees the records of files whose pause has ended over FILE_DELEG_PAUSE_NS
- * ago. Until then a record stays, so that the file's next pause can be longer.
+/*
+ * Frees the record of each file whose pause (a time without requests for its
+ * delegation) ended more than FILE_DELEG_PAUSE_NS ago. The record is kept that
+ * long so that the file's next pause can be longer than the last.
  */
 static void forget_paused(struct file_deleg *deleg, int64_t now_ns)
 {
@@ -105,9 +107,11 @@ void file_deleg_taken(struct file_deleg *deleg, uint64_t ino, int64_t began_ns,
 		begin_pause(file, began_ns);
 }
 
-/* A recall of any file starts the time after which the cluster breaks all file
- * delegations of the session. So only a reply without a recall extends this
- * file's delegation. */
+/*
+ * Once the cluster has recalled any file, it revokes all file delegations of
+ * the session after a timeout. So this file's delegation is extended only if
+ * the reply shows no recall at all.
+ */
 void file_deleg_confirmed(struct file_deleg *deleg, uint64_t ino,
 			  int64_t began_ns, enum rfs_err err,
 			  const DistributedFs__FileReply *reply)
@@ -194,8 +198,10 @@ bool file_deleg_next_return(struct file_deleg *deleg, int64_t now_ns,
 	return next->count > 0 || next->ends;
 }
 
-/* A failed return is not repeated. The cluster breaks the remaining delegations
- * after their first recall. */
+/*
+ * If returning the delegations has failed, the mount does not try again. The
+ * cluster revokes them itself, some time after it first recalls one.
+ */
 void file_deleg_returned(struct file_deleg *deleg,
 			 const struct file_deleg_return *sent, enum rfs_err err,
 			 int64_t now_ns)

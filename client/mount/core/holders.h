@@ -18,12 +18,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The most entries of holders. If the list is full, losing a further process's
- * lock stops only writes to the locked file, and not all writes of that
- * process. */
+/*
+ * The size of the list of processes with exclusive locks. Further processes are
+ * not recorded. If such a process loses a lock, only its writes to the locked
+ * file fail, and not all its writes.
+ */
 #define HOLDERS_MAX 65536u
-/* The most entries of one process for flock(2) locks, which other processes can
- * inherit. */
+/*
+ * A process gets a separate entry for each open file description with a
+ * flock(2) lock, because other processes can inherit that lock. This is the
+ * most such entries for one process.
+ */
 #define HOLDERS_SHARED_MAX 4u
 #define HOLDERS_STOPPED	   UINT64_MAX
 

@@ -11,9 +11,12 @@
 #include "common/treehash.h"
 #include "storaged/core/record/inode.h"
 
-/* The kernel starts a timeout only when the calling thread runs again, which
- * may be late. So a name stays recorded for this time after it should have
- * expired, and is still dropped if it changes. */
+/*
+ * The kernel starts the cache timeout of a name only when the calling thread
+ * runs again, which may be late. So the mount keeps the name's record for this
+ * time after it should have expired. If the name changes in that time, the
+ * mount still makes the kernel drop it.
+ */
 #define GRACE_NS LEASES_TIMEOUT_NS
 
 /* An inode number that no name in the cluster has, so that a comparison always
@@ -74,9 +77,12 @@ static void expire(struct lent_names *lent, int64_t now_raw_ns)
 		remove_name(lent, name);
 }
 
-/* Examines two directory records, and frees those that are no longer needed.
- * Each change calls this. It is needed because the record of a directory
- * without names stays until its shut_until_raw_ns has passed. */
+/*
+ * Examines the next two directory records, and frees those that are no longer
+ * needed. It is called after each change of names. A record with
+ * shut_until_raw_ns set is kept even without names, so it must be freed here
+ * once that time has passed.
+ */
 static void sweep(struct lent_names *lent, int64_t now_raw_ns)
 {
 	for (int i = 0; i < 2 && table_count(&lent->dirs) > 0; i++) {
@@ -175,10 +181,13 @@ static bool is_guarded(const struct lent_names *lent,
 	       lessee_has_kept(lent->lessee, dir->ino, dir->tick, now.lease_ns);
 }
 
-/* Returns true if the kernel may have wrong names of this directory. That is
- * excluded if the directory has stayed leased, or still has the version at
- * which its names were right. After lessee_reset(), an unchanged version proves
- * nothing, because the kernel may have names that the cluster never had. */
+/*
+ * Returns true if the kernel may have cached wrong names in this directory. The
+ * names are certainly right if the mount has had the directory's lease since
+ * they were last checked, or if the directory's version is the same as then.
+ * The version proves nothing after lessee_reset(), because the kernel may then
+ * have names that the cluster never had.
+ */
 static bool is_in_doubt(const struct lent_names *lent,
 			const struct lent_dir *dir, uint64_t version,
 			struct lent_now now)
@@ -322,9 +331,11 @@ bool lent_names_wait_anew(const struct lent_names *lent,
 	return true;
 }
 
-/* A waiter need not wait for a change once a later change has begun. The later
- * change has had the kernel's lock of the directory, so the earlier one is
- * over. */
+/*
+ * The waiting GETATTR stops waiting for a change of names once a later change
+ * has begun. The kernel locks the directory for each change, so it must have
+ * finished the earlier one.
+ */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
 			       const struct lent_waiter *waiter,

@@ -66,8 +66,10 @@ struct lent_dir {
 	 * change is written; 0 if there is no such change. */
 	int64_t shut_until_raw_ns;
 	int32_t changer; /* the thread that makes that change */
-	/* The value of the counter lent_names.numbers when that change last set
-	 * shut_until_raw_ns. */
+	/*
+	 * The value of the counter lent_names.numbers when the latest change of
+	 * a name through this mount set shut_until_raw_ns.
+	 */
 	uint64_t change_number;
 	/* Counts the changes of names that have begun. change_number cannot do
 	 * that, because a rename sets it twice. */
@@ -120,10 +122,12 @@ int64_t lent_names_lend(struct lent_names *lent,
 			const struct lent_lookup *lookup,
 			int64_t *until_raw_ns);
 
-/* Records a name that the kernel got without a timeout, but that the kernel may
- * keep until until_raw_ns. That happens with a moved directory: the kernel
- * moves its only dentry, with the old timeout, to the new name. Returns false
- * if memory runs out. */
+/*
+ * Records a name whose reply does not allow caching, but which the kernel may
+ * still cache until until_raw_ns. That happens with a moved directory: the
+ * kernel moves the directory's dentry to the new name, and keeps its old
+ * timeout. Returns false if memory runs out.
+ */
 RFS_MUST_USE bool lent_names_note(struct lent_names *lent,
 				  const struct lent_lookup *lookup,
 				  int64_t until_raw_ns);

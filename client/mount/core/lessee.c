@@ -11,8 +11,10 @@
 #include "common/treehash.h"
 
 #define SETTLE_NS (10 * NS_PER_MS)
-/* After a recall, the returned inodes are not requested again for this time.
- * That lets the other session make its change, which it retries within 100 ms.
+/*
+ * Another session recalls leased inodes when it wants to change one. After
+ * giving them back, the mount does not request them again for this time. That
+ * lets the other session make its change, which it retries within 100 ms.
  */
 #define TURN_NS (150 * NS_PER_MS)
 

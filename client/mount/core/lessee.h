@@ -40,8 +40,11 @@
 /* A reply must be written within this time after lessee_lend(). A later reply
  * gets timeouts of 0 (K7). */
 #define LESSEE_REPLY_NS (LEASES_MARGIN_NS / 5)
-/* After a recall in a block of inodes, an inode of that block is requested
- * again only if no other session has changed the inode for this time (K2). */
+/*
+ * Once another session has recalled an inode, the mount is careful with all
+ * inodes of that block. It requests the lease of such an inode only if no other
+ * session has changed the inode for this time (K2).
+ */
 #define LESSEE_QUIET_NS NS_PER_SEC
 
 struct lessee_block {
@@ -63,9 +66,12 @@ struct lessee_block {
 	uint64_t recalled_ino;
 	uint64_t returned_index;
 	int64_t recalled_ns;
-	/* turn_is_missed says that lessee_hurry() has requested the recalled
-	 * inode again before the other session could make its change.
-	 * missed_turns counts how often that has happened in a row. */
+	/*
+	 * After a recall, the other session needs some time to make its change.
+	 * turn_is_missed is true if lessee_hurry() has requested the recalled
+	 * inode again before that change. missed_turns counts how often that
+	 * has happened in a row.
+	 */
 	bool turn_is_missed;
 	unsigned int missed_turns;
 };
@@ -98,9 +104,11 @@ struct lessee_seen {
 	 * certainly processed the reply. */
 	int32_t told_caller;
 	int64_t lent_ns;
-	/* The thread that got all those replies with a cache timeout that the
-	 * kernel may not have processed yet; 0 if several threads got such
-	 * replies. */
+	/*
+	 * The kernel processes a reply only when the calling thread runs again.
+	 * This is the thread that got the replies with a cache timeout which
+	 * may still be unprocessed; 0 if several threads got such replies.
+	 */
 	int32_t lent_caller;
 };
 
@@ -156,11 +164,15 @@ struct lessee {
 	 * lease is trusted for LEASES_TIMEOUT_NS from then. */
 	int64_t confirmed_ns;
 	int64_t checked_ns, asked_ns, used_ns, resting_until_ns;
-	/* Until this time, programs count as working under a directory
-	 * delegation, so leases are requested less often. */
+	/*
+	 * The mount assumes until this time that programs work in a directory
+	 * that is delegated to it. It then requests leases less often.
+	 */
 	int64_t held_until_ns;
-	/* The number of reads of attributes since the last LESSEE_ASK that a
-	 * lease would have made unnecessary. */
+	/*
+	 * Counts the reads of attributes that found their inode without a
+	 * lease, since the last LESSEE_ASK.
+	 */
 	uint32_t want_count;
 	bool wants_block;
 	bool is_idle; /* all inodes but the open ones have been returned */
@@ -209,20 +221,24 @@ struct lessee_look {
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen);
 
-/* Requests the inode's lease at once, because a program waits for it. If
- * another session has recalled the inode, that session first gets some time for
- * its change. That time doubles whenever it was too short; otherwise a few
- * mounts could lease the inode in turn and keep a writer out. */
+/*
+ * Requests the inode's lease at once, because a program waits for it. If
+ * another session has just recalled the inode, the mount first leaves that
+ * session some time for its change. The mount doubles that time whenever it was
+ * too short. Otherwise a few mounts could lease the inode in turn, and the
+ * writer could never change it.
+ */
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
 
 /* Marks an inode from a listing to be requested. Returns false if the inode is
  * leased already, or not worth requesting. */
 bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
 			const struct lessee_seen *seen);
-/* Requests the lease of a directory, because the paths of many listed inodes
- * lead through it. The directory is requested even if it has just changed, but
- * only for one path each second. Pass the same look->now_ns for all directories
- * of one path. */
+/*
+ * Requests the lease of a directory that is an ancestor of many listed inodes,
+ * even if the directory has just changed. Only the ancestors on one path are
+ * requested each second. Calls with the same look->now_ns count as one path.
+ */
 void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look);
 /* Requests all wanted inodes at once, because a program waits for them. */
 void lessee_hurry_wanted(struct lessee *lessee);
@@ -259,9 +275,12 @@ void lessee_note_lent(const struct lessee_look *look, struct lessee_seen *seen);
 bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
 		     int64_t now_ns);
 
-/* Returns true if the lease proves that a cached answer from log index `index`
- * is still right (K14). The answer is about the inode or name with this hash,
- * which can change only together with inode `ino`. */
+/*
+ * Returns true if the lease proves that a cached answer, read at log index
+ * `index`, is still right (K14). `hash` identifies the inode or name that the
+ * answer is about. `ino` is an inode that must change whenever the answer does,
+ * so that its lease protects the answer.
+ */
 bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 		   uint64_t index, int64_t now_ns);
 
@@ -275,9 +294,12 @@ size_t lessee_leased_blocks(const struct lessee *lessee);
  * have cached; 0 if there is none. */
 uint64_t lessee_first_lent(const struct lessee *lessee, struct hold_run run);
 void lessee_taken_back(struct lessee *lessee, uint64_t ino);
-/* Returns the time at which all attributes that the kernel caches under the
- * lease have expired. A drop after that time would be useless, and could make
- * the kernel ignore a reply with new values. */
+/*
+ * Returns the time at which all attributes that the kernel caches under the
+ * lease have expired. After that time, the mount should not tell the kernel to
+ * drop them. That would be useless, and could make the kernel ignore a reply
+ * with new values.
+ */
 int64_t lessee_lapse_ns(const struct lessee *lessee);
 /* Sets *run to the inode numbers of the next block in which the kernel may have
  * cached attributes. Returns false if there is no such block. */
@@ -307,9 +329,12 @@ void lessee_reset(struct lessee *lessee);
 
 /* --- steps: lessee_steps.c --- */
 
-/* The inodes that are open. An open inode stays leased when the rest of its
- * block is returned. So a change by another session causes a recall of that
- * inode, and the mount can drop its pages first. */
+/*
+ * The inodes that programs have open. When the mount gives back the lease of a
+ * block of inodes, it keeps the open ones. Another session must then recall
+ * such an inode before changing it, so the mount can first make the kernel drop
+ * the inode's pages.
+ */
 struct lessee_open {
 	const uint64_t *inos;
 	size_t count;

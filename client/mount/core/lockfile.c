@@ -17,8 +17,10 @@
 
 /* How long an idle lock delegation is kept if the file has no locks. */
 #define KEEP_NS (100 * NS_PER_MS)
-/* How long an idle lock delegation is kept after a release if the file still
- * has locks. */
+/*
+ * If programs still have locks on the file, an idle lock delegation is kept
+ * this long after one lock was released.
+ */
 #define KEEP_HELD_NS NS_PER_SEC
 /* If no program locks or unlocks the file for this time, the mount forgets that
  * the file was used before. */
@@ -116,10 +118,12 @@ static void write_out(struct lockfile *file)
 	file->unwritten = false;
 }
 
-/* Call before the owner loses its exclusive locks in this range. Data written
- * under them must be committed before another mount gets the lock (F21). Under
- * a delegation that can wait, because the next owner is on this mount and
- * shares the pages. */
+/*
+ * Call before the owner loses its exclusive locks in this range. Data written
+ * under them must be committed before another mount gets the lock (F21). While
+ * this mount has the file's lock delegation, the commit is postponed. The next
+ * owner is then on this mount too, and sees the same pages.
+ */
 static void before_yielding(struct lockfile *file, const struct lock *range)
 {
 	if (!has_exclusive(file, range))
@@ -130,9 +134,12 @@ static void before_yielding(struct lockfile *file, const struct lock *range)
 		write_out(file);
 }
 
-/* Updates held_in, and the fence: the only session in which writes to the file
- * may take effect. Call it after each change of the file's state, before a
- * program gets its answer. */
+/*
+ * Updates file->held_in, the session that has the file's locks, and
+ * file->fence, the only session in which writes to the file may take effect.
+ * Call it after each change of the file's state, before a program gets its
+ * answer.
+ */
 static void publish(struct lockfile *file)
 {
 	const bool has_locks = file->table.count > 0;
@@ -158,9 +165,12 @@ static void lapse(struct lockfile *file)
 	file->in_doubt = true;
 }
 
-/* Marks the locks as lost. Unsent changes of mappings are written out now,
- * while the file's writes are still bound to the ended session. So those
- * changes are refused and dropped. */
+/*
+ * Marks the locks as lost, because their session has ended. Changed pages of
+ * mmap(2) are written out now, while the file's writes are still valid only in
+ * the ended session. These writes fail on purpose, so that the pages are
+ * dropped.
+ */
 static void lose_locks(struct lockfile *file)
 {
 	file->in_doubt = false;
@@ -210,9 +220,12 @@ static enum rfs_err ask_about(struct lockfile *file, enum lockcall_op op,
 
 /* --- doubts: the cluster may have locks that the mount's table lacks --- */
 
-/* Sets in_doubt, because the cluster may have granted this lock without the
- * mount's knowing. If the lock is shared, that would have downgraded the
- * owner's exclusive locks in its range, so the table downgrades them too. */
+/*
+ * Sets in_doubt, because the cluster may have granted this lock although the
+ * mount has no answer. Granting a shared lock also makes the owner's exclusive
+ * locks in its range shared. So for a shared lock, this function makes them
+ * shared in the mount's table too.
+ */
 static void doubt_about(struct lockfile *file, const struct lock *lock)
 {
 	const struct lock *held;
@@ -403,10 +416,12 @@ static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 
 /* --- releasing; `lock` is always that of file->request --- */
 
-/* Call after the cluster has changed locks of this owner. The change may have
- * removed a lock that the cluster had just granted to a waiting thread of the
- * same owner, and that the table still lacks. This function then sets in_doubt,
- * so that the mount sends its table again. */
+/*
+ * Call after the cluster has changed locks of this owner. Another thread of the
+ * same owner may be waiting for an overlapping lock. The cluster may have
+ * granted that lock already, and this change may have removed it again. So this
+ * function sets in_doubt, which makes the mount send its table of locks again.
+ */
 static void mind_tickets(struct lockfile *file, const struct lock *changed)
 {
 	const struct lockfile_request *r;
@@ -505,9 +520,11 @@ static enum walindex_kind index_kind(const struct lockfile *file)
 	return walindex_kind_of(&file->request->lock);
 }
 
-/* Judges the result of LOCKCALL_READ_MAGIC: returns NO_LOCKS if the file's
- * first bytes show that it is a database's mapped index of this kind, which two
- * mounts must not share. A file that cannot be read does not count as an index.
+/*
+ * Judges the result of LOCKCALL_READ_MAGIC, which reads the file's first bytes.
+ * Returns NO_LOCKS if they show an SQLite index or an LMDB lock file, as `kind`
+ * says. Databases map such a file into memory, so two mounts must not share it.
+ * A file that cannot be read is not refused.
  */
 static enum rfs_err refuse_index(struct lockfile *file, enum walindex_kind kind,
 				 enum rfs_err err)
@@ -564,8 +581,10 @@ static enum rfs_err refuse_again(struct lockfile *file, enum rfs_err err)
 	return file->request->err;
 }
 
-/* Makes `err` the request's result, whatever the stages that are planned after
- * this call return. */
+/*
+ * Makes `err` the request's result. The caller may schedule further steps
+ * (stages) to clean up; their results are ignored.
+ */
 static void keep_refusal(struct lockfile *file, enum rfs_err err)
 {
 	file->request->err = err;
@@ -603,9 +622,12 @@ static enum rfs_err read_after_grant(struct lockfile *file, enum rfs_err err)
 	return take_or_undo(file, refuse_index(file, WALINDEX_LMDB, err));
 }
 
-/* Handles a lock that the cluster has granted. If another client may use the
- * file with LMDB, the file's magic number is read again. A new LMDB lock file
- * has no magic number until its creator makes its lock shared. */
+/*
+ * Handles a lock that the cluster has granted. If another client may use the
+ * file with LMDB, the file's magic number is read again. The earlier read may
+ * have come too soon: the creator of an LMDB lock file may write the magic
+ * number as long as its lock is exclusive.
+ */
 static enum rfs_err accept_grant(struct lockfile *file)
 {
 	file->request->ticket = 0;
@@ -1029,9 +1051,13 @@ const struct lockfile *lockfile_successor(const struct lockfile *file,
 	return copy;
 }
 
-/* in_doubt makes the mount send its table of locks again, because the cluster
- * may still queue requests of the old process. A lock may have been released
- * under the delegation, so the delegation is returned when it is idle (F31). */
+/*
+ * The cluster may still have waiting requests of the old process. Setting
+ * in_doubt removes them, because the mount then sends its table of locks again.
+ * The old process may also have released a lock under the lock delegation.
+ * Setting has_released makes the mount give that delegation back once it is
+ * idle (F31).
+ */
 void lockfile_resume(struct lockfile *file)
 {
 	file->in_doubt = file->mode == LOCKFILE_CLUSTER && file->session != 0;
@@ -1057,10 +1083,13 @@ static int64_t pause_ns(const struct lockfile *file,
 		   RETRY_MAX_NS);
 }
 
-/* Returns when the file's record may be freed. The record stays for a while
- * after an idle delegation was returned, to recognise the file's next use. It
- * also stays after an exclusive lock on byte 0 has failed, because LMDB then
- * asks for a shared lock. */
+/*
+ * Returns when the file's record may be freed. The record stays for a while in
+ * two cases. After an idle lock delegation was given back, the record shows
+ * whether the file is soon used again. After an exclusive lock on byte 0 has
+ * failed, LMDB asks for a shared lock, and the mount must remember that
+ * failure.
+ */
 static int64_t forget_raw_ns(const struct lockfile *file)
 {
 	const bool is_kept =

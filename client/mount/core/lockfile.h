@@ -118,8 +118,10 @@ struct lockfile {
 	_Atomic bool recalled;
 	/* The session that has the file's locks; 0 if there are no locks. */
 	_Atomic uint64_t held_in;
-	/* The latest session that has got the file's locks back after the end
-	 * of the session before it. The driver sets this. */
+	/*
+	 * When a session ends, the next session may get the file's locks back.
+	 * This is the latest session that has done so. The driver sets it.
+	 */
 	_Atomic uint64_t heir;
 
 	/* Outputs for the driver. */
@@ -145,8 +147,11 @@ struct lockfile {
 	/* Another client has, or may have, locked byte 0 since this mount last
 	 * locked it. LMDB uses that byte (walindex.h). */
 	bool is_byte_0_foreign;
-	/* The error of an outage in this round, or RFS_ERR_OK. After such an
-	 * error, no call is tried until the next round. */
+	/*
+	 * If a call could not reach the cluster during this pass over the
+	 * requests (a "round"), this is its error; otherwise RFS_ERR_OK. After
+	 * such an error, no call is tried until the next round.
+	 */
 	enum rfs_err outage;
 	int64_t used_raw_ns;
 	/* The lock delegation is not requested before this time. */
@@ -193,11 +198,13 @@ enum lockcall_op lockfile_reclaim_op(const struct locktable *table,
  * driver must then save the file's state before it makes the call. */
 bool lockfile_call_changes(const struct lockfile *file);
 
-/* Returns a state from which the next process could continue after a crash.
- * That state has no lock that the cluster may lack, whatever becomes of waiting
- * requests and of the call under way. The result is `file` itself, or `copy`
- * after filling it. The caller zeroes *copy before, and calls lockfile_fini()
- * for it afterwards. */
+/*
+ * Returns a state from which the mount's next process could continue after a
+ * crash. The cluster certainly has every lock in that state, however the
+ * waiting requests and the call under way end. The result is either `file`
+ * itself, or `copy`, which this function then fills in. The caller zeroes *copy
+ * before, and calls lockfile_fini() for it afterwards.
+ */
 const struct lockfile *lockfile_successor(const struct lockfile *file,
 					  struct lockfile *copy);
 

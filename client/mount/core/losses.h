@@ -30,16 +30,20 @@
 /* The most processes with lost writes that are recorded. Further ones count as
  * unknown (LOSSES_ANYBODY). */
 #define LOSSES_WRITERS_MAX 4096u
-/* An inode number that stands for the whole mount. A struct loss_cursor with
- * this number reports each loss of data once, as syncfs(2) does, and its later
- * calls succeed. */
+/*
+ * An inode number that stands for the whole mount. A struct loss_cursor with
+ * this number works like syncfs(2): one call fails after a loss of data in any
+ * file, and later calls succeed.
+ */
 #define LOSSES_ANY 0u
 /* A process id that stands for an unknown process. */
 #define LOSSES_ANYBODY 0
-/* A process whose writes were lost may have got no error yet. While that is so,
- * for at most this time, all calls through descriptions that other processes
- * newly open for the file fail too. The time is longer than PostgreSQL's
- * default of 300 s between syncs. */
+/*
+ * A process may not have learnt yet that its writes to a file were lost. Until
+ * it gets the error, other processes that open the file get errors too. This is
+ * the longest time for which they do. It is longer than PostgreSQL's default of
+ * 300 s between syncs.
+ */
 #define LOSSES_HOLD_BACK_SEC 900u
 
 struct loss {
@@ -101,7 +105,10 @@ struct losses {
 /* The state of one open file description. */
 struct loss_cursor {
 	uint64_t ino;
-	/* The value of losses.count when `stop` was last updated. */
+	/*
+	 * The mount's number of data losses (losses.count) when `stop` was last
+	 * updated.
+	 */
 	uint64_t count;
 	/* The error with which every call fails; RFS_ERR_OK if the description
 	 * is not stopped. */
@@ -164,9 +171,12 @@ unsigned int losses_take_files(struct losses *losses);
 void losses_reap(struct losses *losses, uint64_t ino,
 		 bool (*is_alive)(int32_t process));
 
-/* Adds `seconds` to the age of each loss, and forgets each reported loss for
- * which stops_any() finds no open description whose calls must fail. Each open
- * description must have had a losses_check() since the latest loss. */
+/*
+ * Adds `seconds` to the age of each loss. Also forgets each loss that was
+ * reported, unless stops_any() returns true, which means that calls through an
+ * open description of the inode must still fail. Before this call,
+ * losses_check() must have run for each open description since the latest loss.
+ */
 void losses_age(struct losses *losses, uint32_t seconds,
 		bool (*stops_any)(void *ctx, uint64_t ino), void *ctx);
 

@@ -426,9 +426,12 @@ static enum rfs_err replace_last(struct outbox *outbox, struct outchange change,
 
 /* --- adding --- */
 
-/* Returns true if the latest write fits into the last batch now, but would not
- * with more_bytes. If the write grew, it would need a new batch, and the rest
- * of the last batch would stay empty. */
+/*
+ * Returns true if outbox->write, the latest write, still fits into the last
+ * batch, but would not fit with more_bytes added. The write should then enter
+ * the batch now. Otherwise it would need a new batch, and the rest of the last
+ * batch would stay empty.
+ */
 static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
 {
 	const struct outbatch *batch = DL_LAST(outbox->batches);
@@ -482,9 +485,12 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 		.command = &command,
 		.new_ino = copy->head.new_ino,
 		.ts_ns = copy->head.ts_ns,
-		/* A restored write above the inline limit becomes a deposit. It
-		 * can only have been one before the crash, so the cluster
-		 * accepts deposits. */
+		/*
+		 * A restored write that is longer than inline_bytes_max is sent
+		 * before its batch, as a deposit. Such a write was a deposit
+		 * before the crash too, so the cluster is known to accept
+		 * deposits.
+		 */
 		.window_bytes = COMMAND_CHUNK_MAX_BYTES,
 		.inline_bytes_max = COMMAND_INLINE_MAX_BYTES,
 	};

@@ -16,8 +16,11 @@
 
 #include "storaged/core/command.h"
 
-/* Writes are merged up to this size. A larger write is allowed only if the
- * cluster has announced long_batches. */
+/*
+ * Consecutive writes are merged up to this size. A larger write is allowed only
+ * if the cluster has said that it accepts large batches (long_batches in its
+ * reply).
+ */
 #define OUTBOX_WRITE_BYTES_MAX (128u * 1024)
 
 /* A batch of commands ("parts"), which becomes one entry of the log. */
@@ -75,7 +78,10 @@ struct outrights {
 
 /* One change, as the next process needs it after a crash (H14). */
 struct outcopy {
-	/* Its layout is part of the shared state. */
+	/*
+	 * This struct is stored in shared memory that survives a crash, so its
+	 * layout is fixed.
+	 */
 	struct outcopy_head {
 		/* The position of the change's command among all commands of
 		 * the delegation, from 0. Merged changes have the same
@@ -141,10 +147,13 @@ void outbox_fini(struct outbox *outbox);
 RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
 				     const struct outchange *change);
 
-/* Adds a saved change after a crash. Its command gets the same position (part
- * number) as before, and change number 0. Set next_part before the first call.
- * Returns false if the copy does not follow the previous one, or if memory runs
- * out. */
+/*
+ * Adds a change that the mount's crashed process has saved. Its command keeps
+ * its position among the delegation's commands (copy->head.part), and gets
+ * change number 0. Set outbox->next_part to the first position before the first
+ * call. Returns false if the copy does not follow the previous one, or if
+ * memory runs out.
+ */
 RFS_MUST_USE bool outbox_restore(struct outbox *outbox,
 				 const struct outcopy *copy);
 

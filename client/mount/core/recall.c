@@ -40,9 +40,12 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		notice->recalled = reply->locks_lent;
 		recall->index = reply->raft_index;
 	}
-	/* After a lease's recall, the next poll needs no pause. A lease keeps
-	 * its number, so a new recall would look like a repeated one. And the
-	 * lease's module itself waits for each return. */
+	/*
+	 * After the recall of a lease, the next poll needs no pause. A
+	 * repetition could not be recognised anyway, because all recalls of one
+	 * lease have the same number. The code for leases itself delays the
+	 * next poll until it has given the inodes back.
+	 */
 	if (recall->kind == RECALL_LEASE)
 		return 0;
 	recall->recalled = notice->recalled ? notice->object : 0;
@@ -69,9 +72,12 @@ void recall_polls_init(struct recall_polls *all)
 		all->kinds[kind].kind = (enum recall_kind)kind;
 }
 
-/* A new poll also asks for the kinds of the polls that it replaces. So the set
- * of kinds only grows, and there are at most three replacements in a row,
- * however often the wanted kinds change. */
+/*
+ * A new poll asks for the wanted kinds of recall, and also for the kinds of the
+ * open polls that it replaces. So the set of kinds only grows. As there are
+ * four kinds, a poll is replaced at most three times in a row, however often
+ * `wanted` changes.
+ */
 int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 		      DistributedFs__FileRequest *request)
 {

@@ -24,10 +24,12 @@ enum resend_verdict {
 
 enum resend_verdict resend_judge(struct resend_attempt attempt);
 
-/* Call after RESEND_LOST. Returns true if the cluster has refused the data, so
- * that only calls on that file fail. Otherwise an outage has caused the loss,
- * which stops the whole mount with -o commit (F50). node_err is the error in
- * the node's last answer, or RFS_ERR_OK. */
+/*
+ * Call after RESEND_LOST. Returns true if the cluster has refused the data;
+ * only calls on that file then fail. Returns false if an outage has caused the
+ * loss; a mount with the option -o commit then fails all calls (F50). node_err
+ * is the error in the node's last answer, or RFS_ERR_OK.
+ */
 bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err);
 
 /* Returns true if data with this fence may be sent in `session`. A fence is the

@@ -30,13 +30,18 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
  * changes are still unsent. */
 bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs);
 
-/* With -o commit: returns true if delegated changes or cached data of open
- * files are uncommitted. */
+/*
+ * Returns true if the mount commits asynchronously (-o commit), and has
+ * uncommitted delegated changes or cached data of open files.
+ */
 bool deleg_has_unsent(struct deleg_state *deleg);
 
-/* After the mount has stopped: returns its last delegation to the cluster
- * through the connection `other`. If that fails, or a crash has lost the
- * delegation's number, the cluster keeps an unused record for 7 days. */
+/*
+ * Call when the mount has stopped after a failure. Gives the mount's last
+ * delegation back to the cluster, through the separate connection `other`. That
+ * may fail, and is impossible if a crash has lost the delegation's number. The
+ * cluster then keeps an unused record for 7 days.
+ */
 void deleg_return_lost(struct deleg_state *deleg, struct raftfs *other);
 
 /* How many changes were lost since the last call. */
@@ -46,10 +51,12 @@ uint64_t deleg_take_lost(struct deleg_state *deleg);
  * being acquired. */
 bool deleg_is_idle(struct deleg_state *deleg);
 
-/* From now on, keeps the unsent delegated changes (the outbox) in the shared
- * state. After a crash, takes over the changes that the dead process has left
- * there (H14). Returns the number of changes that could not be taken over, and
- * are lost. */
+/*
+ * From now on, keeps the unsent delegated changes (the outbox) in shared memory
+ * that survives a crash. After a crash, takes over the changes that the dead
+ * process has left there (H14). Returns the number of changes that could not be
+ * taken over, and are lost.
+ */
 uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed);
 
 /* Starts sending the outbox that deleg_attach() has taken over. Call it once

@@ -41,10 +41,15 @@ struct deleg_state {
 	struct saved_outbox saved;
 	/* The deposits in flight, oldest first. */
 	struct deleg_deposit *deposits;
-	/* The host's total time in suspend (clock_slept_ns()) when the last
-	 * suspend was noticed. */
+	/*
+	 * The host's total time in suspend (clock_slept_ns()) when the mount
+	 * last noticed a suspend. A higher value shows a new suspend.
+	 */
 	int64_t slept_ns;
-	/* vmclock_marker() when the last suspend was noticed. */
+	/*
+	 * The value of vmclock_marker() at that moment. Another value shows
+	 * that the virtual machine has migrated.
+	 */
 	uint64_t vm_marker;
 	uint64_t suspend_count;
 	/* The thread that last made a change while descending into a tree. */
@@ -65,8 +70,10 @@ static inline void deleg_state_lock(struct deleg_state *deleg)
  * held. */
 struct deleg_core_now deleg_state_now(struct deleg_state *deleg);
 
-/* Releases the lock. This function and deleg_state_wait() first carry out the
- * core's pending effects. */
+/*
+ * Releases the lock. Before that, it does what the core has asked for in
+ * core.effects, such as waking threads. deleg_state_wait() does so too.
+ */
 void deleg_state_unlock(struct deleg_state *deleg);
 
 /* Waits once for DELEG_CORE_WAKE, and may return early. Returns false if

@@ -21,9 +21,12 @@ struct deleg_user {
 	uint8_t *groups;
 };
 
-/* Returns the command with the user that the node would give it: either `asked`
- * itself, or room->command. If the mount's copy lacks something that the
- * permission check needs, the change will be made outside the delegation. */
+/*
+ * The node may map the caller of a remote mount to another user. Returns the
+ * command with that user: either `asked` itself, or room->command. If the
+ * mount's copy of the directories lacks something that the permission check
+ * needs, the cluster will make the change, and not the mount.
+ */
 const struct command *deleg_user_command(struct deleg_state *deleg,
 					 struct raftfs *fs,
 					 const struct command *asked,

@@ -13,9 +13,12 @@ struct saved_outbox {
 	struct mountstate_change *copies; /* oldest first */
 };
 
-/* Makes a new core save its changes from now on. After a crash, the core first
- * takes over the dead process's delegation. That delegation's changes are lost
- * if a saved copy is damaged. */
+/*
+ * Call it for a newly initialized core. From now on the core saves its unsent
+ * changes in shared memory. After a crash, the core first takes over the dead
+ * process's delegation and its changes. All those changes are lost if one saved
+ * copy is damaged.
+ */
 void saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
 			 bool has_crashed);
 

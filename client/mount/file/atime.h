@@ -39,7 +39,10 @@ struct atime_inode {
 
 struct atime {
 	struct raftfs *fs;
-	/* The node's shared pages, which give the time for a read. */
+	/*
+	 * The memory that the node shares with the mount. The time of a read is
+	 * taken from there.
+	 */
 	struct nodepages *node;
 	struct inodes *inodes;
 	/* Returns true if the file has delegated changes, so that the cluster
@@ -74,9 +77,12 @@ void atime_show(struct atime *atime, struct raftfs_attr *attr);
 /* Sends the remaining access times, and stops. */
 void atime_stop(struct atime *atime);
 
-/* Drops the file's unsent access time, because a delegated change came after
- * the read. The callback atime.has_changed cannot replace this call, because it
- * no longer reports the change once the delegation has ended. */
+/*
+ * Drops the file's unsent access time, because the mount has changed the file
+ * under a directory delegation after the read. Asking atime.has_changed before
+ * sending is not enough, because that callback forgets the change when the
+ * delegation ends.
+ */
 void atime_cancel(struct atime *atime, uint64_t ino);
 
 #endif

@@ -42,7 +42,10 @@ struct file {
 	/* The number of threads that use the file without an open
 	 * description. */
 	unsigned int users;
-	/* Changes of the file bypass a directory delegation. */
+	/*
+	 * True if changes of the file must go to the cluster, even while its
+	 * directory is delegated to this mount.
+	 */
 	bool is_bypassed;
 	_Atomic unsigned int readers; /* descriptions that can read */
 	/* Counts the reads that found uncommitted data. */
@@ -88,18 +91,28 @@ struct files {
 	struct table by_ino;
 	_Atomic unsigned int count;
 	uint64_t handles_made; /* `lock` protects this field and the next. */
-	/* When a file whose changes bypassed the directory delegation last left
-	 * `by_ino`. The index is ino % FILES_BYPASS_SLOTS. */
+	/*
+	 * When a file with is_bypassed set was last removed from `by_ino`.
+	 * Until then, its changes went to the cluster and not through a
+	 * directory delegation. Files share the slots; the index is ino %
+	 * FILES_BYPASS_SLOTS.
+	 */
 	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
-	/* True with -o commit. Data that is lost in an outage then stops the
-	 * whole mount, and not only its file (F50). */
+	/*
+	 * True if the mount commits asynchronously (-o commit). If data is then
+	 * lost in an outage, all calls on the mount fail, and not only those on
+	 * that file (F50).
+	 */
 	bool stops_mount;
 	struct stops stops;
-	/* left_count counts the times that a program has gone on although its
-	 * data was not committed, as after a time-out. left_committed is the
-	 * value of left_count before the last successful commit of all files.
-	 * While the two differ, such data may still be uncommitted (F33). */
+	/*
+	 * A program may continue although its data is not committed, for
+	 * example after a time-out. left_count counts these events.
+	 * left_committed is the value that left_count had before the last
+	 * successful commit of all files. While the two differ, such data may
+	 * still be uncommitted (F33).
+	 */
 	_Atomic uint64_t left_count, left_committed;
 	struct flush_queue flushes; /* the queue of the whole mount */
 
@@ -184,8 +197,11 @@ bool files_is_held_up(struct files *files, uint64_t ino);
  * Returns false if that data is still uncommitted. */
 RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
 
-/* Call before a new session is used. Keeps cached data from being sent in that
- * session if another client has changed its file meanwhile (Q9). */
+/*
+ * Call before a new session is used. For each file with cached data, checks
+ * whether another client has changed the file meanwhile. If so, that data is
+ * not sent in the new session (Q9).
+ */
 enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
 
 /* Call when a new session has got back some locks of the previous one. The
@@ -199,8 +215,10 @@ void files_move_fence(struct files *files, const struct session_change *change,
  * raw_ns. */
 bool files_have_older(struct files *files, int64_t raw_ns);
 
-/* Commits the data of all files, except appends that may still have further
- * parts. May return TIMEDOUT. */
+/*
+ * Commits the data of all files. An append is left out if the kernel may still
+ * send more of its write(2). May return TIMEDOUT.
+ */
 RFS_MUST_USE enum rfs_err files_sync(struct files *files, struct raftfs *fs);
 
 /* If this returns false, all data written to `ino` through this mount has left
@@ -210,15 +228,20 @@ bool files_is_open(struct files *files, uint64_t ino);
 /* From now on, changes of the open file bypass a directory delegation. */
 void files_bypass(struct files *files, uint64_t ino);
 
-/* Returns the last time at which a change of the file may have been under way
- * outside the delegation; INT64_MAX if one still may be. */
+/*
+ * Returns the last time at which the file may have been changed directly in the
+ * cluster, bypassing this mount's directory delegation. Returns INT64_MAX if
+ * such a change may still be under way.
+ */
 int64_t files_bypassed_raw_ns(struct files *files, uint64_t ino);
 
 /* Is ino open for reading? */
 bool files_has_reader(struct files *files, uint64_t ino);
 
-/* If `ino` is open, records that the kernel has announced a new buffered
- * write(2) of this thread. That ends the thread's previous append (record.h).
+/*
+ * The kernel announces each buffered write(2) by a GETXATTR request (record.h).
+ * Call this for that request. If `ino` is open, the thread's previous append
+ * then counts as complete.
  */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
@@ -228,10 +251,13 @@ bool files_has_dirty(struct files *files, uint64_t ino);
 /* Returns false only if no file has uncommitted data. */
 bool files_may_have_dirty(struct files *files);
 
-/* Counts a read of `ino` if it has uncommitted data. Returns true from the
- * second such read on; a file delegation is then worthwhile. The first read is
- * not enough, because many programs call fstat(2) once before they close a
- * file, and a delegation would only cost them a commit. */
+/*
+ * Counts a read of `ino` if the file has uncommitted data. Returns true from
+ * the second such read on. The mount should then request the file's delegation,
+ * with which it can serve reads without a commit. One read is not enough,
+ * because many programs call fstat(2) once before they close a file; a
+ * delegation would only cost them a commit.
+ */
 bool files_is_read_back(struct files *files, uint64_t ino);
 
 /* These three help file/overlay.h to show uncommitted data to programs. If
@@ -254,9 +280,11 @@ enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
 				    uint64_t ino);
 
-/* Set and get whether the open file is known to have no name.
- * files_pinned_sec() cannot tell that, because a file is pinned only after its
- * removal, and stays pinned after a new link. */
+/*
+ * These two set and get whether the open file is known to have no name. A pin
+ * (the cluster keeps a removed file, see files_pin()) does not show that: the
+ * pin comes only after the removal, and stays if the file gets a new name.
+ */
 void files_set_nameless(struct files *files, uint64_t ino, bool is_nameless);
 bool files_is_nameless(struct files *files, uint64_t ino);
 

@@ -53,8 +53,10 @@ struct flush_queue {
 		enum flush_kind kind;
 		flush_run *run;
 		void *ctx;
-		/* The thread wakes by itself at this time, so items that are
-		 * due later need not wake it. */
+		/*
+		 * The time at which the thread will wake up anyway. Adding an
+		 * item that is due later need not wake the thread.
+		 */
 		int64_t awake_raw_ns;
 		struct worker_thread thread;
 	} workers[FLUSH_KINDS];

@@ -9,8 +9,11 @@
 
 #include "client/mount/file/write_cache.h"
 
-/* This much of a file's free space is not counted for cached data. It is left
- * for writes that this and other mounts are just accepting. */
+/*
+ * The mount subtracts this margin from the free space before it decides how
+ * much data may be cached. The margin is for writes that this and other mounts
+ * are accepting at the same moment.
+ */
 #define HEADROOM_MARGIN_BYTES (UINT64_C(32) << 20)
 
 /* The node's answer about free space is used for this time. The node is then
@@ -20,8 +23,10 @@
 /* The state for one file; all zero until the node was asked. No lock is needed:
  * if threads race, the only effect is that the node is asked twice. */
 struct headroom {
-	/* Writes may be cached while the total bytes that the mount has ever
-	 * accepted (write_cache_totals().taken_bytes) stay within this value.
+	/*
+	 * The mount counts all bytes that it has ever accepted for writing, in
+	 * write_cache_totals().taken_bytes. Writes to this file may be cached
+	 * until that count reaches this value.
 	 */
 	_Atomic uint64_t taken_bytes_max;
 	_Atomic int64_t until_raw_ns;

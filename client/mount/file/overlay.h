@@ -54,8 +54,11 @@ RFS_MUST_USE bool overlay_getattr(struct overlay *overlay, struct raftfs *fs,
 				  uint64_t ino, overlay_get *get, void *ctx,
 				  struct raftfs_attr *attr);
 
-/* Returns true if the file is delegated to this mount, and sets *version to the
- * version after which only this mount has changed it. */
+/*
+ * Returns true if the file is delegated to this mount. *version then gets the
+ * file's version at the start of the delegation. Only this mount has changed
+ * the file since.
+ */
 RFS_MUST_USE bool overlay_is_alone(struct overlay *overlay, uint64_t ino,
 				   uint64_t *version);
 

@@ -38,20 +38,28 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* How long the mount waits for a further WRITE request of the same appending
- * write(2). The first time applies after a request that ends with a partly
- * written first page, and the second after a full request. The second time is
- * longer because few calls end there, and a busy host takes long to fill the
- * next request. */
+/*
+ * The kernel may split an appending write(2) into several WRITE requests. These
+ * are the times for which the mount waits for the next request. RECORD_WAIT_NS
+ * applies if the request ends where the first, partly written page ends.
+ * RECORD_WAIT_FULL_NS applies if the request has the largest size. It is longer
+ * because few calls end exactly there, and a busy host takes long to fill the
+ * next request.
+ */
 #define RECORD_WAIT_NS	    INT64_C(500000000)
 #define RECORD_WAIT_FULL_NS INT64_C(2000000000)
-/* How long an appending write(2) counts as unfinished while the mount serves
- * one of its requests. This is longer than an election, or than the wait for a
- * dead host's delegation. It limits the wait of other programs in an outage. */
+/*
+ * While the mount serves one request of an appending write(2), other programs
+ * may have to wait for the end of that call. In an outage they wait at most
+ * this long. It is longer than an election, or than the wait for a dead host's
+ * delegation.
+ */
 #define RECORD_WAIT_SERVED_NS INT64_C(15000000000)
 
-/* How a WRITE request relates to its write(2). These values are stored as bits
- * in the shared state (write_batch.h). */
+/*
+ * How a WRITE request relates to its write(2). These values are stored as bits
+ * in the shared memory that survives a crash (write_batch.h).
+ */
 enum record_kind {
 	RECORD_BUFFERED = 0,
 	RECORD_DIRECT = 1,	/* direct_io, in a write(2) of unknown length */
@@ -71,8 +79,11 @@ struct record_part {
 	enum record_kind kind;
 };
 
-/* The file's latest write(2) with direct_io. This struct tracks the whole call,
- * even if the mount has to divide the call's data into several records. */
+/*
+ * The file's latest write(2) with direct_io. This struct describes the whole
+ * system call, even if the mount has to send its data as several separate
+ * appends.
+ */
 struct record_call {
 	pid_t thread;	/* 0 if this process has seen no such call */
 	uint64_t bytes; /* the length of the call; 0 after its end */
@@ -125,8 +136,10 @@ void record_serve(struct record *record, bool begins, int64_t now_raw_ns);
 
 void record_announce(struct record *record, pid_t thread);
 
-/* Reports that the thread has sent a request for this file that is not part of
- * a write(2). That ends the thread's record. */
+/*
+ * Reports that the thread has sent a request for this file that is not part of
+ * a write(2). That proves that the thread's appending write(2) has ended.
+ */
 void record_look(struct record *record, pid_t thread);
 
 void record_end(struct record *record);

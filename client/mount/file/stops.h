@@ -59,8 +59,11 @@ struct stops {
 	uint64_t dropped_count;
 	int64_t aged_raw_ns;
 
-	/* Protects the fields below, and those fields in the records of open
-	 * descriptions that say which losses they have seen. */
+	/*
+	 * Protects the fields below. It also protects those fields of each
+	 * struct mountstate_open that record which data losses the open file
+	 * has seen.
+	 */
 	pthread_mutex_t lock;
 	struct losses losses;
 	struct stops_lineage lineages[STOPS_LINEAGES];
@@ -87,9 +90,11 @@ static inline bool stops_any(const struct stops *stops)
 	return stops->losses.count != 0;
 }
 
-/* Returns true if calls through some description of the inode may have to fail
- * because data was lost. The kernel must then cache neither the inode's
- * attributes nor its earlier pages. */
+/*
+ * Returns true if the file has lost data, so that calls through one of its open
+ * descriptions may have to fail. The kernel must then not cache the file's
+ * attributes, nor keep the pages from before the loss.
+ */
 bool stops_has_loss(struct stops *stops, uint64_t ino);
 
 /* Decides whether an earlier loss of data makes calls through a new description

@@ -9,8 +9,8 @@
 
 /*
  * Writes the shell script that copies the locally saved files back into the
- * cluster. For a file that the cluster already has, the script works whether
- * all of it was saved or only the changed ranges.
+ * cluster. A file that already exists in the cluster may have been saved whole,
+ * or only with its changed ranges. The script handles both.
  */
 void unsent_script_restore(const struct unsent_tree *tree, FILE *out);
 

@@ -87,16 +87,18 @@ struct unsent_inode {
 	 */
 	bool is_sought;
 	/*
-	 * How many of the names that this search found are removed by unsent
-	 * changes.
+	 * The search in the cluster finds names of this inode. This counts
+	 * those of them that an unsent change removes.
 	 */
 	uint32_t removed_count;
 	/* Its path before the unsent renames, owned by this struct; NULL if
 	 * unknown. */
 	char *old_path;
 	bool has_data; /* its content has unsent changes */
-	/* How much of the cluster's content survives the unsent truncations;
-	 * UINT64_MAX if all of it does. */
+	/*
+	 * The length of the file's content in the cluster that remains after
+	 * the unsent truncations; UINT64_MAX if there are none.
+	 */
 	uint64_t kept_bytes;
 	bool is_found; /* in_cluster is valid */
 	struct raftfs_attr in_cluster;
@@ -105,8 +107,11 @@ struct unsent_inode {
 	 * another client may have changed the inode.
 	 */
 	int64_t contact_ns;
-	/* The latest log index that the mount knew at its first unsent change
-	 * of the file, if that is known (core/resend.h). */
+	/*
+	 * The latest log index that the mount knew when it accepted the file's
+	 * first unsent write; 0 if unknown. A higher version of the file in the
+	 * cluster may come from another client (core/resend.h).
+	 */
 	uint64_t known_index;
 };
 

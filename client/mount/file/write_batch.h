@@ -20,7 +20,7 @@
  */
 enum saved_write_kind {
 	/*
-	 * A write at an offset. It lies within one piece of
+	 * A write at an offset. It crosses no file offset that is a multiple of
 	 * RAFTFS_WINDOW_BYTES.
 	 */
 	SAVED_WRITE_AT = 0,
@@ -156,9 +156,9 @@ struct mountstate_change *write_batch_select(struct mountstate_change **changes,
 					     uint64_t from, uint64_t to);
 
 /*
- * Returns true if the batch must not be sent in `session`. That is so if its
- * data is valid only in another session, such as the one that had the writer's
- * locks.
+ * Returns true if the batch must not be sent in `session`. Data that was
+ * written under a file lock may be sent only in the session that had the lock.
+ * So the result is true if the data is bound to another session.
  */
 bool write_batch_is_fenced(const struct write_batch *batch, struct raftfs *fs,
 			   uint64_t session);

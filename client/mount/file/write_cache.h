@@ -26,8 +26,12 @@
 #include "client/mount/file/record.h"
 #include "client/mount/file/write_queue.h"
 
-/* Writers wait while a file's unsent data exceeds the first two limits, or
- * while the uncommitted data of all files exceeds the third (Q7). */
+/*
+ * Writers wait while one file has more unsent bytes than
+ * WRITE_CACHE_FILE_BYTES, or more separate ranges than WRITE_CACHE_FILE_RANGES.
+ * They also wait while all files together have more uncommitted bytes than
+ * WRITE_CACHE_MOUNT_BYTES (Q7).
+ */
 #define WRITE_CACHE_FILE_BYTES	(UINT64_C(16) << 20)
 #define WRITE_CACHE_FILE_RANGES 8192u
 #define WRITE_CACHE_MOUNT_BYTES (UINT64_C(256) << 20)
@@ -54,11 +58,15 @@ struct write_cache {
 	struct mountstate_change *unsealed;
 	/* The merged data of `unsealed`, except for appends. */
 	struct rangeset dirty;
-	/* Counts the commands of scattered writes that were sent early, before
-	 * a limit required it. */
+	/*
+	 * Scattered writes normally stay in the cache until a time or size
+	 * limit is reached. Only the first few full commands of such writes are
+	 * sent at once. This counts those commands.
+	 */
 	uint32_t early_count;
 	uint64_t appended_bytes;
-	int64_t since_raw_ns; /* when the oldest unsealed change was written */
+	/* The raw time at which the oldest change in `unsealed` was written. */
+	int64_t since_raw_ns;
 	int64_t stamp_ns;     /* the file time of the latest write */
 
 	struct record record;
@@ -92,14 +100,17 @@ struct write_cache_write {
 	 * error of this write.
 	 */
 	bool is_mapped;
-	/* There may be no room for these mapped pages, so a quota may refuse
-	 * them. */
+	/*
+	 * True if this data from mmap(2) may exceed the free space or a quota,
+	 * so that the cluster may refuse it.
+	 */
 	bool lacks_room;
 
 	/*
-	 * Write through: the write returns only with the cluster's result. The
-	 * exception is an append that the kernel has split. Its first pieces
-	 * are cached until the rest comes, as long as they fit into room_bytes.
+	 * If true, the write is not cached, and returns only with the cluster's
+	 * result. There is one exception: if the kernel has split an append
+	 * into several requests, the first ones are cached until the last
+	 * comes. They must fit into room_bytes, the file's free space.
 	 */
 	bool through;
 	/* `through` is set because the program asks for durability. */
@@ -180,9 +191,10 @@ void write_cache_announce(struct write_cache *cache, pid_t thread);
 void write_cache_serve_append(struct write_cache *cache, bool begins);
 
 /*
- * Turns the cached data into a command that is marked as a synced write. It
- * stops waiting for the rest of a split append. The kernel must hold the
- * inode's lock.
+ * Call when a program syncs the file. Turns all cached data into commands, and
+ * marks the last one as a write that a program waits to make durable. An append
+ * that the kernel has split counts as complete from now on. The kernel must
+ * hold the inode's lock.
  */
 void write_cache_begin_sync(struct write_cache *cache);
 
@@ -264,10 +276,10 @@ RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
 /* --- showing uncommitted data to programs (overlay.h) --- */
 
 /*
- * From now on, each command carries the time of its latest write as the file's
- * new time. So the commit does not change times that programs have already seen
- * (Q4). Waits for the commands in flight. write_cache_view() fails before this
- * call.
+ * Normally a file's times are set when its write is committed. From this call
+ * on, each command sets them to the time at which the program wrote the data.
+ * So the commit does not change times that programs have already seen (Q4).
+ * Waits for the commands in flight. write_cache_view() fails before this call.
  */
 void write_cache_send_stamps(struct write_cache *cache, struct raftfs *fs);
 

@@ -23,10 +23,12 @@
 
 #include "client/mount/file/write_batch.h"
 
-/* A file has more than WRITE_QUEUE_SHARE commands in flight only while all
- * files together have fewer than WRITE_QUEUE_WIDTH. Several writers keep the
- * cluster busy anyway, and more requests would only reach the node's limits
- * (storage.flight_per_user). */
+/*
+ * Each file may have WRITE_QUEUE_SHARE commands in flight. It may have more
+ * only while all files together have fewer than WRITE_QUEUE_WIDTH. Several
+ * writers keep the cluster busy anyway, and more requests would only reach the
+ * node's limits (storage.flight_per_user).
+ */
 #define WRITE_QUEUE_WIDTH CHANGE_STREAM_WIDTH
 #define WRITE_QUEUE_SHARE 8u
 
@@ -39,8 +41,9 @@ struct write_queue {
 	write_queue_ended *ended;
 	void *ctx;
 	/*
-	 * If true, each command carries the time of its writes as the file's
-	 * new time, because programs may have seen that time already.
+	 * If true, each command sets the file's times to when the program wrote
+	 * the data, and not to when it is committed. Programs may have seen
+	 * those times already.
 	 */
 	_Atomic bool sends_stamps;
 

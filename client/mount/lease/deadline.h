@@ -14,13 +14,15 @@
 #include <sys/types.h>
 #include <sys/uio.h>
 
-/* The kind of a message, which determines what is cleared in it if it is
- * late. */
+/*
+ * The kind of a message to the kernel. Each comment names the fields that are
+ * set to 0 if the message is written too late.
+ */
 enum deadline_kind {
-	DEADLINE_ATTR,	  /* a reply to GETATTR loses its timeout */
-	DEADLINE_ENTRY,	  /* a reply to LOOKUP loses both timeouts */
-	DEADLINE_LISTING, /* a reply to READDIRPLUS loses all timeouts */
-	DEADLINE_DROP,	  /* FUSE_NOTIFY_INVAL_INODE loses its inode number */
+	DEADLINE_ATTR,	  /* the cache timeout of a GETATTR reply */
+	DEADLINE_ENTRY,	  /* both cache timeouts of a LOOKUP reply */
+	DEADLINE_LISTING, /* all cache timeouts of a READDIRPLUS reply */
+	DEADLINE_DROP,	  /* the inode number of a FUSE_NOTIFY_INVAL_INODE */
 };
 
 /*

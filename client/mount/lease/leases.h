@@ -38,10 +38,10 @@ struct leases_deps {
 	struct deleg_state *deleg;
 	struct fuse_session *session;
 	/*
-	 * The kernel checks permissions (default_permissions), and so asks for
-	 * the attributes of each directory on a path. Only then may the kernel
-	 * cache names, because the mount uses that request to drop outdated
-	 * ones.
+	 * True if the kernel checks permissions (default_permissions). It then
+	 * sends a GETATTR for each directory on a path. The mount uses that
+	 * request to make the kernel drop outdated names. So the kernel may
+	 * cache names only if this is true.
 	 */
 	bool has_gate;
 };
@@ -61,15 +61,17 @@ struct leases {
 	int64_t due_ns; /* `thread` wakes by itself at this time */
 	bool is_stepping;
 	/*
-	 * The cluster has asked for the lease back (a recall), and
-	 * deps.listener has not been woken since.
+	 * True if deps.listener has reported that the cluster wants the lease
+	 * back. `thread` clears it after checking the lease, and then wakes the
+	 * listener to poll again.
 	 */
 	bool has_heard;
 	unsigned int pauses;
 	/*
-	 * The host's total time in suspend (clock_slept_ns()), read before the
-	 * kernel got any of the attributes that it now caches. A higher value
-	 * shows a suspend since then.
+	 * The host's total time in suspend (clock_slept_ns()). All attributes
+	 * that the kernel caches now were given to it after this value was
+	 * read. If the present value is higher, the host was suspended since
+	 * then.
 	 */
 	int64_t slept_ns;
 	/*

@@ -46,8 +46,8 @@ struct own {
 	unsigned int phase;
 	uint64_t tick;
 	/*
-	 * The value of the event counter lent_names.numbers at the end of the
-	 * change.
+	 * The value of the event counter lent_names.numbers when the change
+	 * ended. own_replied() uses it to tell this change from later ones.
 	 */
 	uint64_t numbers;
 	struct lend lend;

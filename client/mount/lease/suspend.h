@@ -43,9 +43,10 @@ void suspend_stop(struct suspend *suspend);
  * suspend; 0 ends that pause. Returns when the kernel has dropped all
  * attributes.
  *
- * stamp_ns is the time at which systemd's sleep hook gave the order. An order
- * that is older than the last one is ignored, because a mount that was frozen
- * gets the orders together and in any sequence.
+ * stamp_ns is the time at which the script that systemd runs around a suspend
+ * sent this request. A request that is older than the last one is ignored. A
+ * mount whose process was frozen gets the requests all at once, and in any
+ * order.
  */
 void suspend_order(struct suspend *suspend, int64_t stamp_ns, int64_t pause_ns);
 

@@ -8,8 +8,9 @@
 #include "common/claims.h"
 
 /*
- * The most claims (a process with its lock or open file) in a note that is
- * attached to a lock or pin command.
+ * A command that locks a file, or keeps a removed file, carries a note that
+ * lists the processes concerned. This is the most entries (claims) in such a
+ * note.
  */
 #define FILE_NOTE_BRIEF_CLAIMS 16u
 

@@ -114,8 +114,10 @@ enum locks_outcome {
 	LOCKS_NONE, /* the previous session had no lock on the file */
 	LOCKS_KEPT,
 	LOCKS_LOST,
-	/* The file had no lock, but unsent changes of a mapping relied on a
-	 * former one, and are lost. */
+	/*
+	 * No program had a lock on the file. But mapped pages that were changed
+	 * under an earlier lock were still unsent, and are lost.
+	 */
 	LOCKS_PAGES_LOST,
 };
 RFS_MUST_USE enum rfs_err

@@ -19,7 +19,11 @@ struct saved_locks {
 };
 
 struct saved_owner {
-	uint64_t handle; /* the open file whose close ends the owner's locks */
+	/*
+	 * The handle of the open file. Closing that file releases the owner's
+	 * locks.
+	 */
+	uint64_t handle;
 	/*
 	 * `uid` is the user who took the lock. since_sec says when, on this
 	 * host's clock; 0 if unknown.

@@ -20,8 +20,8 @@ void commit_when_node_stops(struct mount *mount);
 RFS_MUST_USE enum rfs_err commit_unsent(struct mount *mount, struct raftfs *fs);
 
 /*
- * Call before a file lock is released. On a mount with -o commit, it commits
- * all unsent changes by commit_unsent(); otherwise it does nothing.
+ * Call before a file lock is released. If the mount commits asynchronously (-o
+ * commit), this calls commit_unsent(); otherwise it does nothing.
  */
 RFS_MUST_USE enum rfs_err commit_before_unlock(struct mount *mount,
 					       struct raftfs *fs);
@@ -35,8 +35,8 @@ void commit_before_sleep(struct mount *mount);
 /*
  * Commits all that programs have done so far, and returns the directory
  * delegation to the cluster; the mount continues. `reply` receives the answer
- * for the control socket. That answer also names, once, the earlier losses of
- * data that no program was told of.
+ * for the control socket. The answer also reports earlier losses of data that
+ * no program was told of. Each such loss is reported only once.
  */
 void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES]);
 

@@ -56,8 +56,12 @@ void dentries_note_name(struct mount *mount, uint64_t ino, const char *name);
 void dentries_note_move(struct mount *mount, uint64_t ino, uint64_t parent,
 			const char *name);
 
-/* Answers a lookup that the node has refused for lack of permission, so that
- * the kernel keeps the name for those who have the permission. */
+/*
+ * Answers a lookup that the node has refused because the caller lacks
+ * permission. Older kernels drop a cached name after EACCES, although other
+ * users may still use it. If that could happen, the answer is ENOMEM instead,
+ * after which the kernel keeps the name.
+ */
 void dentries_refuse(fuse_req_t req, uint64_t parent);
 
 #endif

@@ -39,7 +39,7 @@ struct options {
 	int sync_dio;
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
 	int hard;  /* 1: hard; -1: soft; 0: neither was given */
-	int fast;  /* changes the defaults of `lease` and `commit` */
+	int fast;  /* -o fast turns `lease` and `commit` on by default */
 	int nosuspend;
 	int exclusive;
 	int wait;	     /* wait for a node that is still starting */

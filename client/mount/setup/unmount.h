@@ -5,9 +5,11 @@
 
 #include <stdbool.h>
 
-/* Removes a mount that is of no use any more, also if files are open. `why`
- * goes to standard error. Returns false if umount(8) fails, which then prints
- * the reason. */
+/*
+ * Unmounts a mount that is of no use any more, even if files are open. `why` is
+ * printed to standard error. Returns false if umount(8) fails; umount itself
+ * prints the reason.
+ */
 bool unmount_detach(const char *path, const char *why);
 
 /* argv[0] is "-u". Returns the exit status. */
