@@ -18,12 +18,11 @@
 struct meter {
 	int programs[METER_PROGRAMS_MAX];
 	unsigned int program_count;
-	struct probe_cost
-		/*
-		 * The kernel's counts at the time when the programs were added
-		 * to the meter. meter_read() subtracts them.
-		 */
-		before;
+	/*
+	 * The kernel's counts at the time when the programs were added to the
+	 * meter. meter_read() subtracts them.
+	 */
+	struct probe_cost before;
 };
 
 /*

@@ -43,8 +43,9 @@ struct sync_packet {
 struct sync_stats {
 	__u64 requests;
 	/*
-	 * Replies from the peer. Each is counted only when the next one
-	 * arrives.
+	 * The number of replies whose round trip was measured. A reply is
+	 * counted only when the next reply arrives, because that one says when
+	 * the peer's kernel sent the earlier one.
 	 */
 	__u64 replies;
 	__u64 rtt_sum_ns;

@@ -6,8 +6,11 @@
 
 #include <linux/types.h>
 
-/* Fields are encoded in the order of their numbers. The probe must parse at
- * most this many fields to find all timestamps. */
+/*
+ * The probe parses at most this many protobuf fields of a message. That is
+ * enough to find all timestamps, because fields are encoded in the order of
+ * their numbers.
+ */
 #define SYNC_FIELDS	 18
 #define SYNC_FIELD_BYTES 12 /* a tag of two bytes and the longest varint */
 
@@ -29,7 +32,10 @@ struct sync_stamps {
 	 */
 	__u64 sealed_ns;
 	__u64 previous_nonce;
-	/* When the peer's kernel sent the reply to previous_nonce. */
+	/*
+	 * When the peer's kernel sent an earlier reply: the reply to the
+	 * request whose nonce is previous_nonce.
+	 */
 	__u64 previous_sent_ns;
 	/*
 	 * The next two fields come from a request, and describe an earlier

@@ -82,7 +82,11 @@ struct probe_cost {
 	__u64 events;
 	/* Time spent in the probe's programs, as the kernel counts it. */
 	__u64 run_ns;
-	__u64 trap_ns; /* estimated time spent in the traps of USDT points */
+	/*
+	 * Estimated time that the daemons have lost in the traps of their
+	 * static tracepoints (USDT).
+	 */
+	__u64 trap_ns;
 	/* The number of daemons to which the probe is not attached now. */
 	__u64 missing_daemons;
 };

@@ -85,7 +85,8 @@ bool cli_has_timed_out(void);
 int cli_fail(const char *path, enum rfs_err err);
 
 /*
- * Buffer size for the list of hosts whose mounts have unsent changes; see
+ * Size of a buffer for a list of host names. The list names the hosts whose
+ * mounts have not yet sent all their changes to the cluster; see
  * inquiry_warn_of_unsent().
  */
 #define CLI_UNSENT_BYTES 160u

@@ -26,8 +26,9 @@ const char *target_missing_config(const struct cli *cli);
 RFS_MUST_USE int target_find_clocks(const struct cli *cli,
 				    struct collect_nodes *nodes);
 /*
- * Sets *nodes to this one host, if the selected configuration is that of a
- * client or of a host that keeps time alone. Otherwise returns false.
+ * If the selected configuration is that of a client, or of a host that only
+ * keeps time and has no cluster, sets *nodes to this one host and returns true.
+ * Otherwise returns false.
  */
 bool target_find_lone_clock(const struct cli *cli, struct collect_nodes *nodes);
 

@@ -19,9 +19,11 @@
 #define APPEND_RECEIPTS_BYTES 4096u
 
 /*
- * Sends the write's data to the nodes in advance, as deposits. Writes the
- * nodes' receipts to `receipts`, by which the append then names the data.
- * Returns PERM or INVALID if the user is not root.
+ * Sends the data of a large append to the nodes, which store it but do not add
+ * it to the file yet. The nodes return a receipt for each piece, and the
+ * function writes these to `receipts`. The append request then carries the
+ * receipts in place of the data. Returns PERM or INVALID if the user is not
+ * root.
  */
 RFS_MUST_USE enum rfs_err append_deposit(struct raftfs *fs,
 					 const struct change_write *write,

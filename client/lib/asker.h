@@ -20,11 +20,16 @@
  */
 struct holder_wait {
 	/*
-	 * An earlier attempt has already met the other host's delegation, so
-	 * this attempt gives way at once.
+	 * True if an earlier attempt of this change has already found that
+	 * another host has the delegation. This attempt then fails at once if
+	 * it would have to wait.
 	 */
 	bool is_known;
-	bool is_last;	     /* a signal ends the wait; no attempt follows */
+	/*
+	 * True if a signal to the program has ended the wait, so that the
+	 * change is not attempted again.
+	 */
+	bool is_last;
 	/* Result: the change has given way, that is, failed without effect. */
 	_Atomic bool is_met;
 };
@@ -43,7 +48,11 @@ struct asker {
 	 */
 	pid_t thread;
 	bool has_groups; /* the supplementary groups of `thread` apply */
-	/* No other program depends on the outcome of this asker's calls. */
+	/*
+	 * True if only the calling program depends on the outcome of its
+	 * requests. The mount may then give a request up when that program is
+	 * killed.
+	 */
 	bool owns_calls;
 	/*
 	 * Lets a change that waits for another host fail early, to be repeated

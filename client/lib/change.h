@@ -23,8 +23,8 @@ struct change_set {
 	uint32_t set;
 	bool by_descriptor; /* the caller has the file open for writing */
 	/*
-	 * The only session in which the change may take effect; 0 for any. Only
-	 * change_setattr() uses this field.
+	 * If not 0, the id of a session: the change takes effect only while
+	 * that session lasts. Only change_setattr() uses this field.
 	 */
 	uint64_t fence;
 };
@@ -58,9 +58,10 @@ RFS_MUST_USE enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
 
 /*
  * change_accessed() records that up to CHANGE_ACCESSED_MAX inodes were read,
- * for their atime. Each item in `inodes` is an inode number and a version, as
- * little-endian u64. Each item may also have the time of the read, but only if
- * all items have it and their number is odd. Only root may call the function.
+ * for their atime. `inodes` has one of two formats, both of little-endian u64.
+ * In the first, each item is an inode number and a version. In the second, each
+ * item also has the time of the read, and the number of items must be odd. Only
+ * root may call the function.
  */
 #define CHANGE_ACCESSED_MAX 60u
 RFS_MUST_USE enum rfs_err change_accessed(struct raftfs *fs, const void *inodes,
@@ -106,32 +107,33 @@ struct change_write {
 	/* The mtime that the write gives the file; 0 if it names none. */
 	int64_t stamp_ns;
 	/*
-	 * Attributes to set after the write, in the same log entry. They need a
-	 * write without `ranges` and stamp_ns, which may have no data. The
-	 * request fails with INVALID if the user is not root.
+	 * Attributes to set after the write, in the same log entry. If any are
+	 * set, `ranges` must be empty and stamp_ns must be 0; `data` may be
+	 * empty. The request then fails with INVALID if the user is not root.
 	 */
 	struct change_set set;
 
 	/*
-	 * `session` is the only session in which the write may take effect; 0
-	 * for any. `saved`, if not NULL, records the write's progress for
-	 * recovery after a crash. With `persists`, a write in flight outlasts
-	 * its time limit.
+	 * If `session` is not 0, the write takes effect only while that session
+	 * lasts. `saved`, if not NULL, records the write's progress for
+	 * recovery after a crash. With `persists`, a write that is in flight
+	 * does not fail at its time limit, but goes on waiting for its answer.
 	 */
 	uint64_t session;
 	struct saved_call *saved;
 	bool persists;
 	bool is_retry;
 	/*
-	 * True if write(2) has already returned success for this data, within
-	 * the free quota that a node had reported. No quota may then refuse the
-	 * write (Q10).
+	 * True if write(2) has already returned success for this data, because
+	 * a node had reported enough free quota. The cluster must then not
+	 * refuse the write, even if it exceeds a quota (Q10).
 	 */
 	bool is_accepted;
 	/*
-	 * True if no program waits for this write yet. If the write has
-	 * RAFTFS_WINDOW_BYTES, the node may then delay it to commit it with
-	 * others, until change_await_stream().
+	 * True if no program waits for this write yet. If the write also has
+	 * the full size of RAFTFS_WINDOW_BYTES, the node may delay it, to
+	 * commit it together with later writes. change_await_stream() ends that
+	 * delay.
 	 */
 	bool streams;
 	/*
@@ -172,8 +174,9 @@ enum rfs_err change_write_end(struct raftfs *fs,
 #define CHANGE_STREAM_WIDTH 72u
 
 /*
- * Tells the node that a program waits for this file's writes in flight, so that
- * the node no longer delays their commit. Never blocks.
+ * A node may delay writes, to commit many together. This function tells the
+ * node that a program now waits for this file's writes, so that the node
+ * commits them at once. Never blocks.
  */
 void change_await_stream(struct raftfs *fs, uint64_t ino);
 
@@ -194,9 +197,9 @@ RFS_MUST_USE enum rfs_err change_write_run(struct raftfs *fs,
 bool change_write_has_left(const struct raftfs_pending *pending);
 
 /*
- * Waits a short time (about CHANNEL_ASK_NS) for a write with `persists`.
- * Returns false if the write is still in flight. raftfs_write_end() must follow
- * in any case.
+ * Waits a short time (about CHANNEL_ASK_NS) for the answer to a write that does
+ * not end at its time limit (change_write.persists). Returns false if the write
+ * is still in flight. raftfs_write_end() must follow in any case.
  */
 bool change_write_try_end(struct raftfs_pending *pending);
 

@@ -53,8 +53,9 @@ RFS_MUST_USE enum rfs_err channel_run(struct channel *channel,
  * caller holds channel->lock; the two functions that wait release it meanwhile.
  *
  * channel_await_room() waits until another call may be in flight, and returns
- * TIMEDOUT at the deadline. A call with `persists` outlasts its deadline, so
- * channel_await_end() does not wait for such a call, but gives it up.
+ * TIMEDOUT at the deadline. channel_await_end() waits until the call has ended.
+ * If call->persists is set, the call would not end at its deadline, so
+ * channel_await_end() gives that call up without waiting.
  */
 RFS_MUST_USE enum rfs_err channel_await_room(struct channel *channel,
 					     struct call *call);
@@ -90,8 +91,9 @@ bool channel_doubts_cluster(struct channel *channel);
 bool channel_has_lost_cluster(struct channel *channel);
 
 /*
- * Releases channel->lock. If calls need a thread to do the channel's I/O, it
- * wakes one.
+ * Releases channel->lock. The channel has no I/O thread; one of the threads
+ * that wait for an answer does the I/O for all. If none does so now, this
+ * function wakes one.
  */
 void channel_unlock(struct channel *channel);
 
@@ -148,7 +150,8 @@ void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),
 
 /*
  * Declares that the program has sent all its buffered changes; the next request
- * tells the node. Returns false if the node in use does not wait for that.
+ * tells the node. Returns true if the node has announced that it will stop, and
+ * so waits for this news.
  */
 bool channel_flushed(struct channel *channel);
 
@@ -171,9 +174,9 @@ void channel_prefer(struct channel *channel, size_t endpoint_index);
 void channel_turn(struct channel *channel, int64_t timeout_ns);
 
 /*
- * Tells the node that a program now waits for the writes of this file, so that
- * the node no longer delays their commit. The caller must not hold
- * channel->lock.
+ * A node may delay writes, to commit many together. This function tells the
+ * node that a program now waits for this file's writes, so that the node
+ * commits them at once. The caller must not hold channel->lock.
  */
 void channel_await_stream(struct channel *channel, uint64_t ino);
 

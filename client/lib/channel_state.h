@@ -20,7 +20,8 @@ struct channel {
 	struct belonging belonging;
 	/*
 	 * For messages: why a node was found to belong to another cluster or
-	 * log history. The text is final once the client has lost its cluster.
+	 * log history. The text no longer changes once the client has concluded
+	 * that its own cluster was replaced.
 	 */
 	char foreign_reason[CHANNEL_REASON_MAX];
 	/*
@@ -82,13 +83,13 @@ struct channel {
 
 	/*
 	 * The log index in the node's last notice that files have lost their
-	 * last name. The reader of this field resets it to 0.
+	 * last name. The code that handles the notice resets this field to 0.
 	 */
 	_Atomic uint64_t orphans_index;
 	/*
 	 * The log index in the node's last notice that asks this client to
-	 * report its files (a roll call). The reader of this field resets it to
-	 * 0.
+	 * report its locked and open files. The code that handles the notice
+	 * resets this field to 0.
 	 */
 	_Atomic uint64_t roll_call;
 	/*
@@ -97,9 +98,11 @@ struct channel {
 	 */
 	_Atomic bool is_new;
 
-	/* reports_load: this mount reports the load of its programs itself.
-	 * load_until_raw_ns: the node wants these reports until this time; 0 if
-	 * it wants none. */
+	/*
+	 * reports_load is true if this client is a mount that tells the node
+	 * how much I/O each of its programs does. The node wants these reports
+	 * until load_until_raw_ns, which is 0 if it wants none.
+	 */
 	_Atomic bool reports_load;
 	_Atomic int64_t load_until_raw_ns;
 
@@ -195,10 +198,10 @@ void channel_plan_dial(const struct channel *channel, struct dial *dial,
 
 /*
  * Looks for another node, with a *dial from channel_plan_dial(), and releases
- * the lock meanwhile. The channel keeps its present link. A client that runs on
- * a node never finds that node. With is_at_host, it also skips the node to
- * which it has failed over. Afterwards the caller calls channel_move(), or
- * frees dial->link.
+ * the lock meanwhile. The channel keeps its present link. If the client runs on
+ * a node, the search skips that node. is_at_host says that the client has
+ * failed over to another node; the search then skips that node too. Afterwards
+ * the caller calls channel_move(), or frees dial->link.
  */
 RFS_MUST_USE enum rfs_err channel_search(struct channel *channel,
 					 struct dial *dial, bool is_at_host);
@@ -214,9 +217,10 @@ bool channel_move(struct channel *channel, const struct dial *dial,
 /* --- channel_balance.c --- */
 
 /*
- * Handles what a node's notice says about load. Returns true if the notice
- * invites the client to another node, and the client accepts. The caller must
- * then ask the present node to answer the writes that were sent.
+ * Handles the information about load in a notice from the node. Returns true if
+ * the notice invites the client to move to another node, and the client
+ * accepts. The present node may be delaying writes, to commit many together.
+ * The caller must then ask it to commit and answer them now.
  */
 bool channel_take_balance_notice(struct channel *channel,
 				 const DistributedFs__FileReply *notice);

@@ -56,9 +56,10 @@ struct dial {
 	bool leaves_witness;
 	int64_t until_raw_ns;
 	/*
-	 * After one node has failed, wait only this long for the nodes that
-	 * have not answered; 0 for no such limit. The failed node may be back
-	 * by then, and the client must renew its session in time.
+	 * Once the attempt to connect to one node has failed, the other nodes
+	 * get only this much time to answer; 0 for no such limit. The caller
+	 * can then soon dial again, when the failed node may be back. That
+	 * matters because the client must renew its session in time.
 	 */
 	int64_t again_ns;
 	/*
@@ -66,9 +67,12 @@ struct dial {
 	 * index of the chosen node.
 	 */
 	size_t index;
-	/* In: the client's rights so far, or all 0. Out: its rights at the
-	 * chosen node. Each node has its own raftfs.conf, so only a majority
-	 * can change or end the rights (J7). */
+	/*
+	 * In: the client's access rights so far, or all 0. Out: its rights at
+	 * the chosen node. Each node takes the rights from its own raftfs.conf,
+	 * so nodes may disagree. The rights change or end only if a majority of
+	 * the nodes says so (J7).
+	 */
 	struct dial_export export;
 	/* The remaining fields are results. */
 	/* the connection; after OK, the caller owns it */

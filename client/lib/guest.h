@@ -29,18 +29,20 @@ struct guest *guest_new(struct config *config, struct known *known);
 void guest_free(struct guest *guest); /* `guest` may be NULL */
 
 /*
- * Connects to a healthy node other than the client's own, and blocks like
- * dial_nodes(). The caller sets dial->known and dial->until_raw_ns. With
- * is_at_host, the node that the last search has found is left out too.
+ * Connects to a healthy node other than the one on the client's host, and
+ * blocks like dial_nodes(). The caller sets dial->known and dial->until_raw_ns.
+ * is_at_host says that the client has already failed over to the node that the
+ * last search found; that node is then skipped too.
  */
 RFS_MUST_USE enum rfs_err guest_search(struct guest *guest, bool is_at_host,
 				       struct dial *dial);
 
 /*
- * Asks the client's own node whether the client can return to it. The node must
- * be healthy, have the cluster and history of `mark`, and have reached the log
- * index known_index. Never blocks: it returns true if the node has answered the
- * previous question with yes.
+ * Asks the node on the client's host whether the client can return to it. The
+ * node must be healthy, have the cluster and history of `mark`, and have
+ * reached the log index known_index. The function does not wait for the answer.
+ * It returns true if the question of an earlier call has been answered with
+ * yes.
  */
 bool guest_check_home(struct guest *guest, const char *socket,
 		      const struct belonging_mark *mark, uint64_t known_index);

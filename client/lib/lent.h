@@ -20,7 +20,10 @@ struct lent {
 	uint32_t data_offset; /* where the chunk begins in fd */
 	uint64_t chunk;
 	uint32_t chunk_bytes;
-	/* Where in the chunk the byte `start` of the user's file is. */
+	/*
+	 * The offset in the chunk that corresponds to the offset `start` in the
+	 * user's file.
+	 */
 	uint32_t chunk_offset;
 	/* The descriptor serves the range [start, end) of the user's file. */
 	uint64_t start;

@@ -98,10 +98,12 @@ int link_take_fd(struct link *link);
 /* The bytes that were sent, and that the other host has not acknowledged. */
 size_t link_queued_bytes(const struct link *link);
 
-/* Returns true if the other host has acknowledged packets since the last call.
- * Packets behind a lost one count too, although they leave the queue later.
- * Sets *is_window_shut if the queued bytes wait for that host's TCP window, and
- * not for the network. */
+/*
+ * Returns true if the other host has acknowledged packets since the last call.
+ * That includes selective acknowledgements of packets that follow a lost one,
+ * although these packets stay in the send queue for now. Sets *is_window_shut
+ * if the queued bytes wait for that host's TCP window, and not for the network.
+ */
 bool link_delivers(struct link *link, bool *is_window_shut);
 
 /*

@@ -36,9 +36,10 @@ bool mount_mark_exists(const struct config *config, dev_t device);
 bool mount_mark_is_left_behind(const struct config *config, dev_t device);
 
 /*
- * Records, by a further file lock, that a remote client's mount has stopped and
- * which repair it needs. `raftfs status` on that host needs this, because it
- * gets no faults from a node. `where` is the path of the configuration.
+ * Records that a remote client's mount has stopped, and which repair it needs.
+ * The record is a file lock. `raftfs status` on the client's host reads it,
+ * because no node reports the mount's faults to that command. `where` is the
+ * path of the configuration.
  */
 void mount_mark_set_stopped(const char *where, dev_t device,
 			    enum request_repair repair);

@@ -91,8 +91,9 @@
 
 /*
  * A word in the settings that a mount sends to each caller. It means that the
- * process of a foreground mount has died, and that its successor is not a child
- * of the program that started the mount.
+ * mount was started in the foreground, but that its process has died. The
+ * process that has taken over is not a child of the program that started the
+ * mount.
  */
 #define MOUNTCTL_DETACHED "detached"
 
@@ -177,18 +178,21 @@ bool mountctl_has_stopped(const struct mountinfo *info,
 			  char reason[MOUNTCTL_TEXT_BYTES]);
 
 /*
- * For a stopped mount with files whose changes were not sent: waits until the
- * mount has saved those files, or has tried once more. Then updates `reason`,
- * the explanation of the stop.
+ * A stopped mount saves the files with unsent changes to a local directory. If
+ * `reason`, the explanation of the stop, mentions such files, this function
+ * waits until the mount has saved them or has failed again. It then updates
+ * `reason`.
  */
 void mountctl_await_saving(const struct mountctl_link *link,
 			   char reason[MOUNTCTL_TEXT_BYTES]);
 
-/* mountctl_ask_all() sends the request to the mounts of all users in this
- * network namespace; it may arrive twice. It waits limit_ns for suspended
- * processes, which get the request when they continue, and MOUNTCTL_ANSWER_NS
- * for the answer of each other process. Returns false if the mounts cannot be
- * listed. */
+/*
+ * mountctl_ask_all() sends the request to the mounts of all users in this
+ * network namespace. A mount may get it twice. The function waits at most
+ * MOUNTCTL_ANSWER_NS for each mount's answer. For mount processes that are
+ * suspended it waits only limit_ns; they get the request when they continue.
+ * Returns false if the mounts cannot be listed.
+ */
 #define MOUNTCTL_ANSWER_NS INT64_C(30000000000)
 bool mountctl_ask_all(const char *request, int64_t limit_ns);
 

@@ -62,8 +62,11 @@ static inline bool owner_has_token(const struct owner *owner)
 	return owner->state != NULL && owner->state->token != 0;
 }
 
-/* Returns true if the mount may use a new session only after its old one has
- * ended. */
+/*
+ * Returns true if the mount owns its directory exclusively, or serves a
+ * container volume. Such a mount must end its old session before it uses a new
+ * one.
+ */
 static inline bool owner_is_guarded(const struct owner *owner)
 {
 	return owner->state != NULL &&

@@ -670,8 +670,9 @@ struct raftfs_snapshot {
 	 */
 	int64_t behind_ns;
 	/*
-	 * How far cluster time may be from the node's system clock now, plus
-	 * any offset that is known for the time at_ns; -1 if unknown.
+	 * The possible difference between cluster time and the node's system
+	 * clock; -1 if unknown. It is the present difference, plus any offset
+	 * that cluster time is known to have had at at_ns.
 	 */
 	int64_t clock_error_ns;
 	/*
@@ -682,8 +683,8 @@ struct raftfs_snapshot {
 };
 
 /*
- * Why the tree found for a time may differ from the tree at that time by a
- * correct clock.
+ * Reasons why a search by time may have found the wrong tree, because cluster
+ * time was not correct at that time.
  */
 enum raftfs_doubt {
 	RAFTFS_DOUBT_NONE = 0,
@@ -692,7 +693,10 @@ enum raftfs_doubt {
 	RAFTFS_DOUBT_SKIPPED = 2,
 	/* Cluster time passed the time asked for, and was then set back. */
 	RAFTFS_DOUBT_SET_BACK = 3,
-	/* The tree's time was recorded by an earlier release. */
+	/*
+	 * An earlier release recorded the tree's time, so the error of that
+	 * time can only be guessed.
+	 */
 	RAFTFS_DOUBT_STAMPS = 4,
 };
 
@@ -703,14 +707,15 @@ enum raftfs_doubt {
 struct raftfs_accuracy {
 	enum raftfs_doubt doubt; /* later releases may add values */
 	/*
-	 * The size of the clock correction that causes the doubt; with
-	 * RAFTFS_DOUBT_STAMPS only a guess.
+	 * The size of the correction of cluster time that `doubt` refers to.
+	 * With RAFTFS_DOUBT_STAMPS it is only a guess.
 	 */
 	int64_t doubt_ns;
 	/*
-	 * Like raftfs_snapshot.clock_error_ns, but how far cluster time may be
-	 * from its time reference, such as NTP. Without a reference, it is the
-	 * distance from the median of the voting nodes' wall clocks.
+	 * The possible difference between cluster time and its time reference,
+	 * such as NTP. If there is no reference, the median of the voting
+	 * nodes' wall clocks takes its place. In other respects this field is
+	 * like raftfs_snapshot.clock_error_ns.
 	 */
 	int64_t reference_error_ns;
 };
@@ -722,9 +727,10 @@ struct raftfs_history {
 	 */
 	int64_t window_ns;
 	int64_t step_ns;
-	int64_t oldest_ns; /* the earliest time in the window */
+	int64_t oldest_ns; /* the time of the oldest past state that is kept */
 	uint64_t snapshots;
-	uint64_t kept_bytes; /* data that only snapshots and the window need */
+	/* File data that is kept only for snapshots and past states. */
+	uint64_t kept_bytes;
 };
 
 /*

@@ -55,16 +55,16 @@ struct raftfs {
 	/* Time limit of each call; 0 for the program's limit. */
 	int64_t limit_ns;
 	/*
-	 * Where calls that change the file tree record their progress, for a
-	 * process that takes over after a crash. It is used only for a call
-	 * that has no `saved` of its own. May be NULL.
+	 * If not NULL, a call that changes the file tree records its progress
+	 * here, for the process that takes over after a crash. If the call's
+	 * own field `saved` is set, that one is used instead.
 	 */
 	struct saved_call *saved;
 	/* receives the answer of each call; may be NULL */
 	struct answer *answer;
 	/*
-	 * Sent as FileRequest.may_wait in reads: no program waits for the
-	 * answer yet.
+	 * True if no program waits for the answer to a read yet, as in
+	 * read-ahead. Sent as FileRequest.may_wait.
 	 */
 	bool may_wait;
 	/*
@@ -126,8 +126,9 @@ struct conversation {
 	 */
 	struct applock_doubt *doubts;
 	/*
-	 * Resolves the entries of `doubts`. The keeper thread calls it while
-	 * the session is renewed in time. May be NULL.
+	 * Clears the locks that the session may have on the files in `doubts`.
+	 * The thread that renews the session (`keeper`) calls this function, as
+	 * long as the renewals succeed in time. May be NULL.
 	 */
 	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;
@@ -181,8 +182,12 @@ struct conversation {
 	 * refused; 0 if there is none.
 	 */
 	uint64_t abandoned;
-	/* The next three are sent as the fields of FileRequest with these
-	 * names. Set them before any call. */
+	/*
+	 * The next three are sent in the FileRequest fields of the same names.
+	 * `mounted`: the client is a mount. kernel_checked: its kernel has
+	 * checked the caller's permissions. is_auxiliary: this is a second
+	 * connection of a client. Set them before any call.
+	 */
 	bool mounted;
 	bool kernel_checked;
 	bool is_auxiliary;
@@ -272,8 +277,11 @@ int64_t session_file_ns(const struct raftfs *fs);
 /* Sets the error text that raftfs_reason() returns in this thread. */
 void session_set_reason(const char *reason);
 
-/* Returns the session in use. If there is none, it opens one, and returns 0 if
- * that fails before the deadline. The keeper thread is started in any case. */
+/*
+ * Returns the session in use. If there is none, it opens one, and returns 0 if
+ * it has not succeeded by the deadline. In any case it starts the thread that
+ * renews sessions.
+ */
 uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 
 /*
@@ -381,9 +389,10 @@ RFS_MUST_USE enum rfs_err session_run_plain(struct raftfs *fs,
 					    struct call *call);
 
 /*
- * Tells the cluster which processes lock files or keep them open (OP_NOTES). If
- * these notes complete the answer to the cluster's request for them, roll_call
- * is the log index of that request; otherwise it is 0.
+ * Tells the cluster which processes lock files or keep them open (OP_NOTES).
+ * The cluster may have asked for this report, which can take several calls. In
+ * the last call of such a report, roll_call is the log index of the cluster's
+ * request; otherwise it is 0.
  */
 RFS_MUST_USE enum rfs_err
 session_send_notes(struct raftfs *fs, struct bytes notes, uint64_t roll_call);

@@ -48,13 +48,14 @@ void snapshot_list_free(struct snapshot_list *list);
 struct snapshot_window {
 	struct raftfs_history history;
 	/*
-	 * The cluster keeps earlier trees for the default period (window). That
-	 * period shrinks when writers need the disk space.
+	 * True if the period for which earlier trees are kept (the window) is
+	 * the built-in default, and no administrator has chosen one. The
+	 * default period shrinks when writers need the disk space.
 	 */
 	bool is_default;
 	/*
-	 * File data that is kept only for the earlier trees of the default
-	 * window.
+	 * With is_default: the size of the file data that only the earlier
+	 * trees still need.
 	 */
 	uint64_t bytes;
 	uint64_t limit_bytes; /* the limit of `bytes`; 0 if unknown */
@@ -69,19 +70,20 @@ RFS_MUST_USE enum rfs_err snapshot_window_get(struct raftfs *fs,
 
 /*
  * Sets for how long, and at which interval, the cluster keeps earlier trees.
- * Unlike raftfs_set_window(), it marks the setting as the default, so the
- * period shrinks when writers need the space. Returns NOTSUP if the cluster's
- * version is too old, or has not risen yet in a new cluster.
+ * Unlike raftfs_set_window(), it lets the cluster shorten that period when
+ * writers need the space (snapshot_window.is_default). Returns NOTSUP if the
+ * cluster's version is too old. That can also happen in a new cluster, until it
+ * has raised its version.
  */
 RFS_MUST_USE enum rfs_err snapshot_window_set_default(struct raftfs *fs,
 						      int64_t window_ns,
 						      int64_t step_ns);
 
 /*
- * Drops all earlier trees that the cluster keeps automatically (the window,
- * default or not), and begins to keep them anew. Snapshots and undo points
- * stay. Returns PERM if the caller is not root, and NOTSUP if the cluster's
- * version is too old.
+ * Drops all earlier trees that the cluster has kept automatically, whether for
+ * the default period or for a chosen one. The cluster goes on keeping new ones.
+ * Snapshots, and the trees saved for undoing a restore, stay. Returns PERM if
+ * the caller is not root, and NOTSUP if the cluster's version is too old.
  */
 RFS_MUST_USE enum rfs_err snapshot_window_forget(struct raftfs *fs);
 

@@ -36,9 +36,11 @@ struct tickets_copy {
 
 struct tickets {
 	pthread_mutex_t lock;
-	/* Keyed by inode number, with the most recently used last. Directories
-	 * have their own table, because a walk returns to a directory after all
-	 * files below it. */
+	/*
+	 * The tickets, keyed by inode number, with the most recently used last.
+	 * Directories have their own table, so that files do not evict them: a
+	 * tree walk needs a directory again after all files below it.
+	 */
 	struct table files;
 	struct table dirs;
 	/*

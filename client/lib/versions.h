@@ -13,11 +13,16 @@
 #include "client/lib/raftfs.h"
 #include "common/version_fate.h"
 
-/* A file, directory or link as it is in one moment (a kept earlier tree). */
+/*
+ * A file, directory or link as it is in a snapshot, or in another earlier state
+ * of the tree that the cluster keeps.
+ */
 struct version {
-	/* attr.ino is the inode's number in the earlier tree
-	 * (common/pastino.h), except for a current version that no moment shows
-	 * yet. */
+	/*
+	 * attr.ino is the inode's number in the earlier tree
+	 * (common/pastino.h). A current version may be too new for any kept
+	 * tree; it then has its present number.
+	 */
 	struct raftfs_attr attr;
 	enum version_fate fate;
 	/*

@@ -10,9 +10,10 @@
 enum view_need {
 	VIEW_NEEDS_ALL_DATA,
 	/*
-	 * The view opens even if the node lacks file data. The node then reads
-	 * that data from its peers, which do not keep it for the view. A node
-	 * of an earlier release refuses the view if it lacks data.
+	 * The view opens even if the node lacks some file data. The node then
+	 * reads that data from its peers. The peers do not know of the view, so
+	 * they may delete the data meanwhile. A node of an earlier release
+	 * refuses the view if it lacks data.
 	 */
 	VIEW_NEEDS_NAMES,
 };

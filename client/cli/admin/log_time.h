@@ -29,17 +29,19 @@ bool log_time_next(struct log_time *time, const DistributedFs__RaftLog *page,
 		   const DistributedFs__RaftLogEntry *entry, int64_t *time_ns);
 
 /*
- * Computes the cluster time of any entry without a replay, from the page's time
- * points (entries whose cluster time raftd knows). Returns false if *time_ns is
- * only a guess.
+ * Computes the cluster time of one log entry, without replaying the entries
+ * before it. `page` is a part of the log from raftd. It also has the cluster
+ * times of a few entries, and the result is derived from those. Returns false
+ * if *time_ns is only a guess.
  */
 bool log_time_of(const DistributedFs__RaftLog *page, uint64_t index,
 		 int64_t stamp_ns, int64_t *time_ns);
 
 /*
- * Skips the replay ahead to the page's newest time point (an entry whose
- * cluster time raftd knows) before since_ns. Returns the log index from which
- * to continue reading.
+ * Skips the part of the log that is older than since_ns. With each `page` of
+ * the log, raftd sends the cluster times of a few entries. The replay continues
+ * from the newest of these entries that is before since_ns. Returns the log
+ * index from which to continue reading.
  */
 uint64_t log_time_skip(struct log_time *time,
 		       const DistributedFs__RaftLog *page, int64_t since_ns);

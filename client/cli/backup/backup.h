@@ -50,9 +50,10 @@ bool backup_set_open_damaged(struct backup_set *set, char **paths,
 			     size_t count);
 
 /*
- * Opens the scheduled backups that are in the directory of `chain` but not part
- * of it. Loads only their spans: the records of which byte ranges of chunks
- * each backup contains. others->map stays NULL if there are no such backups.
+ * Opens the other scheduled backups in the directory of `chain`, a full backup
+ * with its incremental ones. Of each other backup, it loads only the records
+ * that say which byte ranges of data chunks the backup contains. others->map
+ * stays NULL if there are no other backups.
  */
 void backup_set_open_others(struct backup_set *others,
 			    const struct backup_set *chain);
@@ -61,9 +62,12 @@ void backup_set_open_others(struct backup_set *others,
  * there is none. */
 bool backup_set_say_damage(const struct backup_set *set);
 
-/* Returns the path of the base, the backup in the same directory that this
- * backup continues, or NULL. The caller frees the path. backup_find_lost_base()
- * returns it only if the base's archive is gone and its index file is left. */
+/*
+ * Both look for the base: the earlier backup, in the same directory, on which
+ * this incremental backup builds. They return its path, which the caller frees,
+ * or NULL. backup_find_lost_base() finds only a base whose archive is gone, but
+ * whose index file (a separate copy of its metadata) is left.
+ */
 char *backup_find_base(const char *path, const struct manifest_head *head);
 char *backup_find_lost_base(const char *path, const struct manifest_head *head);
 

@@ -111,8 +111,8 @@ enum backup_copy {
 	BACKUP_COPY_BESIDE,
 	BACKUP_COPY_SPARE,
 	/*
-	 * The main copy of the index, with the bit that backup_in_mend() has
-	 * corrected.
+	 * The main copy of the backup's index (its metadata), after
+	 * backup_in_mend() has corrected one wrong bit in it.
 	 */
 	BACKUP_COPY_MENDED,
 	BACKUP_COPIES,

@@ -36,9 +36,12 @@ void backup_end_format(const struct backup_end *end,
 bool backup_end_parse(const char text[BACKUP_END_BYTES],
 		      struct backup_end *end);
 
-/* Returns the checksum of the last member's text. It is stored as the mtime, in
- * seconds, of that member's tar header, because earlier releases would refuse
- * another line in the text. */
+/*
+ * Returns the checksum of `text`, the content of the archive's last tar member.
+ * The checksum is stored as the mtime, in seconds, of that member's tar header.
+ * It cannot be a further line of the text, because earlier releases would
+ * refuse that line.
+ */
 uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES]);
 
 /*

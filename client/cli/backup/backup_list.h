@@ -60,8 +60,10 @@ struct backup_list_item {
 struct backup_list {
 	struct backup_list_item *items; /* oldest first */
 	size_t count;
-	/* The mtime of the newest compressed backup that is not among the
-	 * items. */
+	/*
+	 * The mtime of the newest backup that the user has compressed, and that
+	 * is therefore missing from `items`.
+	 */
 	int64_t packed_ns;
 	char *incomplete; /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
 	/* The paths given to backup_list_read(); borrowed. */
@@ -71,8 +73,8 @@ struct backup_list {
 
 enum backup_list_scope {
 	/*
-	 * All backups, except the incomplete and drill backups that a schedule
-	 * keeps outside its numbered series (backup_list_is_apart()).
+	 * All backups, except those that a schedule has set aside because they
+	 * lack files or come from a test restore (backup_list_is_apart()).
 	 */
 	BACKUP_LIST_ALL,
 	BACKUP_LIST_SCHEDULED,

@@ -47,8 +47,9 @@ struct backup_owner_facts {
 	bool has_backups;
 	int64_t last_backup_ns;
 	/*
-	 * True if the backups in the directory were made by the cluster that
-	 * wants it, or by that cluster's predecessor.
+	 * True if the directory's backups were made by the cluster that wants
+	 * the directory, or by the cluster from which it was restored, rescued
+	 * or recovered.
 	 */
 	bool is_heir;
 };

@@ -23,17 +23,18 @@
 #define BACKUP_RETENTION_NAME_BYTES 80
 #define BACKUP_RETENTION_CHAIN_MAX  7u
 /*
- * How long a backup is kept if it may have data that later backups lack. That
- * applies to another cluster's backup, and to one on which an incomplete backup
- * builds (STORAGE.md, B12 and B13).
+ * How long a backup is kept if it may have data that later backups lack. Two
+ * kinds of backup may: one that another cluster has made, and the base of an
+ * incremental backup that could not save all files (STORAGE.md, B12 and B13).
  */
 #define BACKUP_RETENTION_HELD_SEC (7 * 24 * 3600)
 
 struct backup_retention {
 	uint32_t newest; /* how many of the newest backups stay; at least 1 */
 	/*
-	 * For how many hours, days, weeks, months and years one backup each is
-	 * kept. A period without an undamaged backup does not count.
+	 * One backup is kept for each of the last N hours, days, weeks, months
+	 * and years. This array has N for each kind of period. A period without
+	 * an undamaged backup is not counted.
 	 */
 	uint32_t periods[SCHEDULE_KINDS];
 	/*
@@ -62,8 +63,8 @@ struct backup_retention_item {
 	bool is_sound;
 	bool is_absent; /* the archive itself is missing or empty */
 	/*
-	 * Keep this backup until this time, because an incomplete backup that
-	 * was set aside builds on it.
+	 * This backup is kept until this time, because it is the base of an
+	 * incremental backup that lacks some files and was set aside.
 	 */
 	int64_t held_until_sec;
 	/*
@@ -71,7 +72,10 @@ struct backup_retention_item {
 	 * is kept.
 	 */
 	bool stays;
-	/* This backup must be verified before any other is removed. */
+	/*
+	 * This backup is kept in place of the ones that will be removed. So it
+	 * must be verified before any of them is removed.
+	 */
 	bool is_relied_on;
 };
 
@@ -86,8 +90,8 @@ bool backup_retention_lacks_chain(const struct backup_retention *rules,
 				  const struct backup_retention_item *items,
 				  size_t count);
 /*
- * Returns true if the backups began so recently that no second full backup is
- * needed yet.
+ * Returns true if the schedule has made only its first few backups. It is then
+ * no fault that there is no second full backup yet.
  */
 bool backup_retention_is_young(const struct backup_retention *rules,
 			       const struct backup_retention_item *items,
@@ -111,17 +115,23 @@ size_t backup_retention_choose(const struct backup_retention *rules,
 			       struct backup_retention_item *items,
 			       size_t count, int64_t now_sec);
 
-/* Returns the index of the newest undamaged backup that has more than twice the
- * data or the names of the last backup. Only the rules->newest newest backups
- * and those of the last 31 days count. Returns count if there is none. */
+/*
+ * Finds a backup from before the tree shrank by more than half. Returns the
+ * index of the newest undamaged backup that has more than twice as much data,
+ * or twice as many names, as the last backup. It searches only the newest
+ * backups (rules->newest of them), and those of the last 31 days. Returns count
+ * if there is none.
+ */
 size_t backup_retention_find_large(const struct backup_retention *rules,
 				   const struct backup_retention_item *items,
 				   size_t count, int64_t now_sec);
 
 /*
- * Returns true if replacing the backup `incomplete` by `next` would lose much.
- * That is so if `next` lacks more than half of `incomplete`, or more than half
- * of what `incomplete` had added to `complete`. Only the sizes are compared.
+ * Returns true if much would be lost by replacing the backup `incomplete`,
+ * which lacks some files, by the later backup `next`. That is so if `next` is
+ * less than half as large as `incomplete`. It is also so if `next` lacks more
+ * than half of the growth from the backup `complete` to `incomplete`. Only the
+ * sizes are compared.
  */
 bool backup_retention_loses_much(struct backup_retention_item complete,
 				 struct backup_retention_item incomplete,
@@ -132,7 +142,10 @@ enum backup_retention_rank {
 	BACKUP_RETENTION_ORDINARY,
 	BACKUP_RETENTION_INHERITED,
 	BACKUP_RETENTION_LARGE,
-	/* An incomplete backup that was set aside builds on this backup. */
+	/*
+	 * This backup is the base of an incremental backup that lacks some
+	 * files and was set aside.
+	 */
 	BACKUP_RETENTION_BASE,
 };
 

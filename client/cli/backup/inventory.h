@@ -74,9 +74,12 @@ bool inventory_was_visited(struct scratch *map, uint64_t ino);
 
 enum inventory_spans {
 	INVENTORY_STORED = 's',	  /* ranges that the backup archives contain */
-	/* ranges in the files that a restore would make */
+	/*
+	 * ranges that a restore has counted while it measures how much it will
+	 * write
+	 */
 	INVENTORY_COUNTED = 'c',
-	/* ranges in the files that a restore has made */
+	/* ranges that a restore has already written to files */
 	INVENTORY_RESTORED = 'r',
 };
 
@@ -99,11 +102,13 @@ struct inventory_span {
 };
 
 /*
- * Cuts a leading part off the extent *rest, and stores it in *part. The cut is
- * made so that one span of `table` has all bytes of the part, or no span has
- * any. In the first case it returns true, and sets *span to that span.
- * Otherwise it returns false; *span then has the part's range, and the caller
- * can fill in the file and offset.
+ * Removes the first part from the extent *rest, and stores that part in *part.
+ * A span in `table` says where a byte range of a chunk is stored. The part is
+ * chosen so that it lies either wholly in one span, or in no span.
+ *
+ * In the first case the function returns true, and sets *span to that span.
+ * Otherwise it returns false, and sets *span to the part's range; the caller
+ * can then fill in the file and offset.
  */
 bool inventory_cut(struct scratch *map, enum inventory_spans table,
 		   struct view_extent *rest, struct view_extent *part,

@@ -121,8 +121,9 @@ bool manifest_follows(const struct manifest_head *head,
 
 /*
  * Returns true if the cluster committed nothing between the previous backup and
- * this one. Both then have the same log index. File contents whose `from` is
- * that index are in the previous backup.
+ * this one. Both backups then have the same log index. So if a file's
+ * manifest_entry.from is that index, its content is in the previous backup, not
+ * in this one.
  */
 static inline bool manifest_is_unchanged(const struct manifest_head *head)
 {

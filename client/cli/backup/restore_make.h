@@ -84,8 +84,9 @@ void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
 struct maker_share {
 	struct raftfs_copy copy;
 	/*
-	 * The source file's ctime when other users could first reach it; 0 if
-	 * they cannot. Another ctime shows that the source was changed since.
+	 * The ctime that the restored source file had when it became accessible
+	 * to other users; 0 if it is not accessible to them. If the file's
+	 * ctime differs now, somebody has changed the file since.
 	 */
 	int64_t exposed_ns;
 };

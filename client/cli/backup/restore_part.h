@@ -36,8 +36,9 @@ struct restore_path {
 	uint32_t uid;
 	uint32_t mode;
 	/*
-	 * A checksum of the --only paths below this directory that the backup
-	 * has; 0 if there are none.
+	 * Identifies which paths below this directory are restored. It is a
+	 * checksum of those --only paths below it that were found in the
+	 * backup; 0 if there are none.
 	 */
 	uint64_t below_key;
 };
@@ -60,8 +61,9 @@ struct restore_part {
 	 */
 	const struct restore_path *base;
 	/*
-	 * The path in the backup that --into puts in a new place: a single
-	 * file, or else `base`.
+	 * The path in the backup that the option --into restores to a new
+	 * place. It is the file itself if a single file is restored, and
+	 * otherwise the same as `base`.
 	 */
 	const struct restore_path *moved;
 	/*

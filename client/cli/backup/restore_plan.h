@@ -83,13 +83,17 @@ void restore_plan_batch(struct restore_plan *plan,
 RFS_MUST_USE bool restore_plan_fits_quotas(struct restore_plan *plan);
 
 /*
- * Creates the topmost directories that the restore fills alone, or closes
- * existing ones to other users. Returns false if nothing is left to do.
+ * Prepares the topmost directories into which only the restore will write. It
+ * creates those that are missing, and closes the existing ones to other users.
+ * Returns false if nothing is left to do.
  */
 RFS_MUST_USE bool restore_plan_enter(struct restore_plan *plan);
 
-/* Call after all names exist. Clears `ino` of each directory that must not get
- * its saved quota. */
+/*
+ * Chooses the directories that keep their present quota, and do not get the
+ * quota saved in the backup. It sets restore_node.ino of each such directory to
+ * 0. Call it after all names have been created.
+ */
 void restore_plan_keep_quotas(struct restore_plan *plan);
 
 /*
@@ -98,9 +102,12 @@ void restore_plan_keep_quotas(struct restore_plan *plan);
  */
 RFS_MUST_USE bool restore_plan_end(struct restore_plan *plan);
 
-/* Returns true if the directory gets its saved owner. Returns false if a user
- * other than root creates someone else's directory only to reach a path below
- * it; that user then stays its owner. */
+/*
+ * Returns true if the directory gets the owner that the backup has saved. There
+ * is one exception. A user other than root may have to create someone else's
+ * directory, only to restore a path below it. That user then stays the
+ * directory's owner.
+ */
 bool restore_plan_gives_owner(const struct restore_plan *plan,
 			      const struct restore_node *dir);
 

@@ -18,11 +18,12 @@ struct restore_move {
 };
 
 /*
- * Checks that restoring move->base to the new place `into` gives no further
- * users access. If a directory that the restore fills alone (is_top) would
- * admit more users, its entry gets a narrower mode. An existing directory in
- * use that would admit more users is refused. Each change is printed. After an
- * error, handle_take_cause() gives the reason.
+ * Checks that restoring move->base to the new place `into` gives access to no
+ * users who had none at the old place. is_top says that the destination is a
+ * new or empty directory, into which only the restore writes. If such a
+ * directory would admit more users, its manifest entry gets a narrower mode.
+ * Any other destination that would admit more users is refused. Each change is
+ * printed. After an error, handle_take_cause() gives the reason.
  */
 RFS_MUST_USE enum rfs_err restore_reach_check(const struct restore_move *move,
 					      const struct place *into,

@@ -16,8 +16,9 @@ enum restore_role {
 	 */
 	RESTORE_SHARED,
 	/*
-	 * The restore fills this directory alone, and closes it to other users
-	 * meanwhile. Its parent stays open.
+	 * Only the restore writes into this directory, and it closes the
+	 * directory to other users meanwhile. The parent directory stays open
+	 * to them.
 	 */
 	RESTORE_TOP,
 	RESTORE_INNER,	  /* below a RESTORE_TOP directory */
@@ -39,8 +40,10 @@ struct restore_node {
 	uint32_t depth;
 	uint64_t ino; /* inode number in this cluster; 0 until it is created */
 	bool seen;    /* the name exists already, or is not to be restored */
-	/* The file's ctime when other users could first reach it; 0 while they
-	 * cannot. */
+	/*
+	 * The ctime that the restored file had when it became accessible to
+	 * other users; 0 while it is not accessible to them.
+	 */
 	int64_t exposed_ns;
 	/* Mode and owner of the file that has this name in the cluster now. The
 	 * mode is 0 if there is no such file. */

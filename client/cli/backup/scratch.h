@@ -53,8 +53,8 @@ void scratch_put(struct scratch *scratch, const struct scratch_key *key,
  */
 bool scratch_get(struct scratch *scratch, struct scratch_record *record);
 /*
- * Advances *record to the next larger key. Returns false if no larger key has
- * the same first prefix_bytes bytes.
+ * Advances *record to the next larger key, which must begin with the same
+ * prefix_bytes bytes as the present key. Returns false if there is no such key.
  */
 bool scratch_next(struct scratch *scratch, struct scratch_record *record,
 		  size_t prefix_bytes);

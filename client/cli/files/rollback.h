@@ -24,9 +24,12 @@
  * attributes. Any thread may call the callbacks.
  */
 struct rollback_choice {
-	/* Lists, sorted, the names to add to a directory of the source. With
-	 * is_late it lists the files that must appear only after all else below
-	 * that directory. */
+	/*
+	 * Lists, sorted, the names to restore from the directory `dir` of the
+	 * earlier tree. Some files must be restored last, after all else below
+	 * that directory. With is_late it lists only these files, and otherwise
+	 * only the others.
+	 */
 	enum rfs_err (*list)(const void *ctx, uint64_t dir, bool is_late,
 			     struct listing *names);
 	/* Returns the present inode to which the earlier file `ino` is to be

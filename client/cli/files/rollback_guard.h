@@ -70,8 +70,9 @@ rollback_guard_rights(const struct rollback_guard *guard,
 		      const struct walk_item *item);
 
 /*
- * Checks that the state saved for an undo contains the file that has this name
- * now. Call it just before that file is changed.
+ * Checks that an undo could bring the present file back: the file must be in
+ * the state of the tree that was saved just before the restore. Call it just
+ * before the restore changes that file.
  */
 RFS_MUST_USE enum rfs_err
 rollback_guard_kept(const struct rollback_guard *guard,

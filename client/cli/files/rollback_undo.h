@@ -21,7 +21,10 @@ struct rollback_undo {
 	 * restore; 0 saves none.
 	 */
 	int64_t life_ns;
-	/* If false, a restore that cannot be undone only warns. */
+	/*
+	 * If true, a restore is refused when no undo point can be saved for it.
+	 * If false, the restore prints a warning and goes on.
+	 */
 	bool is_required;
 	/* Result: the name of the new undo point, or "" if there is none. */
 	char point[UNDO_POINT_NAME_BYTES];

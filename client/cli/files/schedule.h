@@ -46,14 +46,15 @@ int schedule_write(struct cli *cli, const char *name,
 		   const DistributedFs__Schedules *part);
 
 /*
- * Records that a restore, a rescue or a recovery has just made this cluster
- * from another one. Stops the inherited backup schedule, and tells the user how
- * to continue it. Failures are only printed, because the next scheduled backup
- * notices the change too.
+ * Records that this cluster has just been made from another one, by a restore,
+ * a rescue or a recovery. Stops the backup schedule that it has inherited, and
+ * tells the user how to continue that schedule. Failures are only printed,
+ * because the next scheduled backup notices the change too.
  *
- * `restored` describes the original cluster, from the backup's header, and has
- * the schedule that the restore has set, if any. It is NULL if the cluster has
- * kept its state, and so its schedule.
+ * After a restore, `restored` describes the original cluster, from the backup's
+ * header. It also has the schedule that the restore has set, if any. `restored`
+ * is NULL if the new cluster has kept the old one's state, which includes the
+ * schedule.
  */
 void schedule_note_succession(struct cli *cli, const char *what,
 			      const DistributedFs__Schedules *restored);

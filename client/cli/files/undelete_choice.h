@@ -21,9 +21,9 @@
 #include "common/units.h"
 
 /*
- * Removals that are further apart than this belong to separate deletions. The
- * value is the default time after which a mount fails a call that waits for the
- * cluster.
+ * If two names were removed further apart in time than this, they belong to
+ * separate deletions by the user. The value equals a mount's default time limit
+ * for a call that waits for the cluster.
  */
 #define UNDELETE_PAUSE_NS (30 * NS_PER_SEC)
 
@@ -40,7 +40,11 @@ struct undelete_choice {
 	 * back already.
 	 */
 	uint64_t chosen_count;
-	uint64_t taken_count; /* deleted names that another file has now */
+	/*
+	 * The number of deleted names that are not restored, because another
+	 * file has that name now.
+	 */
+	uint64_t taken_count;
 	/*
 	 * The number of names that stay deleted because they were removed
 	 * before the chosen deletion.

@@ -28,14 +28,18 @@ struct undelete_name {
 	struct undelete_name **children; /* sorted by name */
 	size_t child_count;
 	/*
-	 * True if the name is the path that the user asked for, is below that
-	 * path, or is the database journal of that file.
+	 * True if this name is the path that the user asked for, or lies below
+	 * that path. If that path is a database file, this is also true for its
+	 * journal.
 	 */
 	bool is_inside;
 	bool was_moved;	 /* A file that had this name was renamed. */
 	/* The directory holds the volumes of a CSI or Docker volume driver. */
 	bool is_pool;
-	/* The directory is such a volume: it has the driver's record of one. */
+	/*
+	 * The directory is a volume of a CSI or Docker volume driver: it
+	 * contains the file in which the driver describes a volume.
+	 */
 	bool is_volume;
 	/*
 	 * The directory was deleted, and another user has made a new one of
@@ -50,7 +54,8 @@ struct undelete_name {
 	bool is_chosen;
 	/* A program removed this name as part of its normal work. */
 	bool is_tidied;
-	bool is_late;
+	bool is_late; /* restore it after all else in its directory */
+	/* The present inode to which the name is hard-linked again, or 0. */
 	uint64_t twin;
 	struct table_link link;
 };
@@ -64,16 +69,18 @@ struct undelete_change {
 	uint64_t ino; /* the file's own inode number */
 	int64_t ctime_ns, mtime_ns;
 	/*
-	 * The stamp (internal cluster time) of the last kept state of the tree
-	 * that has the file; INT64_MAX if the file still exists.
+	 * The cluster keeps earlier states of the tree. This is the time, on
+	 * the cluster's internal scale, of the last such state that has the
+	 * file; INT64_MAX if the file still exists.
 	 */
 	int64_t stamp_ns;
 	/* The file was deleted at this cluster time or earlier; 0 if it was not
 	 * deleted. */
 	int64_t deleted_by_ns;
 	/*
-	 * The first and last ctime of the series of closely following changes
-	 * to which this change belongs. undelete_work_sort() sets them.
+	 * Changes that follow each other closely form a series. These are the
+	 * first and the last ctime in this change's series.
+	 * undelete_work_sort() sets them.
 	 */
 	int64_t run_start_ns, run_end_ns;
 };
@@ -106,9 +113,10 @@ struct undelete_name *undelete_tree_find(const struct undelete_name *dir,
 					 const char *name);
 
 /*
- * Looks up `name` in the last kept state of the tree in which the deleted file
- * `other` still existed. Returns false if that state lacks `name`; *attr then
- * describes the nearest directory above it.
+ * Looks up `name` as it was just before the file `other` was deleted. It uses
+ * the last earlier state of the tree that the cluster keeps and that has
+ * `other`. Returns false if that state lacks `name`; *attr then describes the
+ * nearest directory above `name`.
  */
 bool undelete_tree_find_beside(struct undelete_tree *tree,
 			       const struct undelete_name *other,

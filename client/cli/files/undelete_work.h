@@ -14,7 +14,8 @@
 #include "client/cli/files/undelete_tree.h"
 
 /*
- * The names that were removed between two consecutive kept states of the tree.
+ * The cluster keeps earlier states of the tree at intervals. A step is the set
+ * of names that were removed between two consecutive states.
  */
 struct undelete_step {
 	struct undelete_name *const *names;
@@ -24,15 +25,16 @@ struct undelete_step {
 };
 
 /*
- * Returns the first step of `names`: the leading names that have the same
- * stamp, and so were removed together. `names` must be sorted by that stamp.
+ * Returns the names at the start of `names` that were removed in the same step
+ * as names[0]. These have the same then.stamp_ns, the time of the last kept
+ * state of the tree that has them. `names` must be sorted by that time.
  */
 struct undelete_step undelete_work_step(struct undelete_name *const *names,
 					size_t count);
 
 /*
- * Sorts tree->changes, and groups them into series. Call it once, before the
- * functions below.
+ * Sorts tree->changes, and groups changes that follow each other closely into
+ * series. Call it once, before the functions below.
  */
 void undelete_work_sort(struct undelete_tree *tree);
 
@@ -40,8 +42,8 @@ enum undelete_work {
 	UNDELETE_WORK_NONE,
 	UNDELETE_WORK_GOES_ON,
 	/*
-	 * A program created files, but had paused before the later name was
-	 * removed.
+	 * A program created files between the two removals, but it had stopped
+	 * before the later removal.
 	 */
 	UNDELETE_WORK_ENDED,
 };

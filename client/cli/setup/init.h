@@ -11,9 +11,10 @@
 
 /*
  * Reads the host's files like newhost_open(), for the option --replace. If the
- * host is a node, it is not changed yet, and host->is_configured is true.
- * init_describe() and newhost_write() then carry its description and settings
- * over to the new node. Any other host leaves its cluster now.
+ * host is a node, nothing is changed yet, and host->is_configured is true.
+ * init_describe() and newhost_write() later carry that node's description and
+ * settings over to the new node. A host that is not a node, such as a client,
+ * leaves its cluster at once.
  */
 RFS_MUST_USE int init_open_used(struct cli *cli, struct newhost *host,
 				bool is_forced);
@@ -26,8 +27,11 @@ RFS_MUST_USE int init_open_used(struct cli *cli, struct newhost *host,
 RFS_MUST_USE int init_end_predecessor(struct cli *cli, struct newhost *host,
 				      bool is_forced);
 
-/* With --force, sets aside the chunks that any other node has left in
- * chunk_dir. Call it after init_end_predecessor(), or instead of it. */
+/*
+ * If --force was given, moves aside the file data (chunks) that an earlier node
+ * has left in chunk_dir, whichever node that was. Call it after
+ * init_end_predecessor(), or instead of it.
+ */
 RFS_MUST_USE int init_clear_chunk_dir(const struct newhost *host);
 
 /*

@@ -38,8 +38,9 @@ bool newdisk_is_blank(const struct newhost *host);
 uint64_t newdisk_free_bytes(const struct newhost *host);
 
 /*
- * Returns the free space for data_dir, plus the preallocated files of an empty
- * node that is being replaced (newdisk_is_blank()).
+ * Returns the space that the new node will have in data_dir. That is the free
+ * space there. If the new node replaces a node without data
+ * (newdisk_is_blank()), the size of that node's preallocated files is added.
  */
 uint64_t newdisk_room_bytes(const struct newhost *host);
 
@@ -59,7 +60,10 @@ uint64_t newdisk_chunk_reserve_bytes(const struct newhost *host);
  * limit_bytes, because it looks at each file. */
 uint64_t newdisk_used_bytes(const char *dir, uint64_t limit_bytes);
 
-/* Warns if the old data in `dir` leaves no room for as much new data. */
+/*
+ * Warns if the old data in `dir` is larger than the free space on its disk,
+ * because a restore of that data would then not fit.
+ */
 void newdisk_warn_of_room(const struct newhost *host, const char *dir);
 
 /*

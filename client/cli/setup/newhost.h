@@ -46,8 +46,9 @@ struct newhost {
 	 */
 	bool is_replaced;
 	/*
-	 * Chunks that an earlier node has left in chunk_dir may stay, if the
-	 * cluster confirms that they are its own.
+	 * The file data (chunks) that an earlier node has left in chunk_dir may
+	 * stay. It stays only if the cluster that this host joins confirms that
+	 * the data belongs to that cluster.
 	 */
 	bool may_keep_chunks;
 	/*
@@ -113,8 +114,10 @@ void newhost_change_dirs(struct newhost *host);
 /* Has a node run in this directory? */
 bool newhost_has_data(const char *data_dir);
 
-/* Returns true if no node has run in data_dir, or only a node that no leader
- * has reached. */
+/*
+ * Returns true if no node has run in data_dir. Also returns true if a node has
+ * run there, but was never contacted by a leader.
+ */
 bool newhost_is_empty(const struct newhost *host);
 
 /* Returns true if the configured node runs and has found that its log is
@@ -124,9 +127,9 @@ bool newhost_has_lost_log(const struct newhost *host);
 /*
  * Completes host->node for a new node. `address` is the default address, or "".
  * Refuses ports that others use. Also refuses the data of an earlier node,
- * unless that node is being replaced. A replaced node supplies the values that
- * the options leave out, but its address only if the host still has that
- * address.
+ * unless the new node replaces that node. In that case, values that the options
+ * leave out are copied from the earlier node. Its address is copied only if the
+ * host still has that address.
  */
 RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
 
@@ -158,9 +161,9 @@ RFS_MUST_USE int newhost_write_key_line(const struct newhost *host);
 /*
  * Writes raftfs.conf from this host's file locations and `text`, and loads it.
  * A node keeps the settings of the node that it replaces
- * (config_share_merge()). An existing file is kept with the ending ".old". But
- * a client's existing file stays in force if it has the same name, key,
- * directory and nodes.
+ * (config_share_merge()). An existing raftfs.conf is kept with the ending
+ * ".old". On a client, the existing file is not replaced if it names the same
+ * client, key, directory and nodes as the new one.
  */
 RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
 			       bool is_node);

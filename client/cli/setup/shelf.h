@@ -25,8 +25,9 @@ struct shelf {
 	struct helper objectd;
 	struct link link;
 	/*
-	 * The checkpoints, grouped by generation (the folder of one cluster in
-	 * the bucket), newest first.
+	 * The checkpoints in the bucket. Those in the same generation (one
+	 * cluster's folder in the bucket) stand together, and the newest comes
+	 * first.
 	 */
 	struct shelf_item *items;
 	size_t count;

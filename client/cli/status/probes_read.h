@@ -32,8 +32,11 @@ struct probes_histogram {
 struct probes_reading {
 	struct pins pins;
 	bool on;
-	/* The probe rtt_tcp is from a release before 0.17.0, and has only
-	 * smoothed times. */
+	/*
+	 * True if the running probe rtt_tcp is from a release before 0.17.0.
+	 * That probe records only TCP's smoothed round-trip times, not single
+	 * samples.
+	 */
 	bool only_smoothed;
 	size_t histogram_count;
 	struct probes_histogram histograms[PROBES_HISTOGRAMS_MAX];

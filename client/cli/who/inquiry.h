@@ -44,10 +44,11 @@ void inquiry_warn_of_miss(const struct inquiry *inquiry,
 			  const DistributedFs__SessionInfo *info);
 
 /*
- * Warns that the snapshot or backup `what` may lack changes that the mounts on
- * `hosts` have not sent. `hosts` is a copy of raftfs_reason(), taken after the
- * snapshot or backup view was made. The function asks those mounts to report,
- * which takes some seconds. If `hosts` is empty, it does nothing.
+ * Warns that the snapshot or backup `what` may lack some changes, because the
+ * mounts on `hosts` have not sent them yet. The caller gets `hosts` by copying
+ * raftfs_reason() right after it has made the snapshot, or opened the view for
+ * the backup. The function asks those mounts to report their state, which takes
+ * some seconds. If `hosts` is empty, it does nothing.
  */
 void inquiry_warn_of_unsent(struct raftfs *fs, const char *what,
 			    const char *hosts);

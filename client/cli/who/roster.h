@@ -13,8 +13,8 @@ struct roster {
 	struct raftfs *fs;
 	DistributedFs__SessionList *list; /* sorted by session id */
 	/*
-	 * The log index of the last roster_call(), which asks sessions to
-	 * report.
+	 * The index of the log entry with which roster_call() last asked
+	 * sessions to report.
 	 */
 	uint64_t call_index;
 };

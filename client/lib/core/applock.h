@@ -43,8 +43,8 @@ struct applock {
 	bool exclusive;
 	int64_t wait_ns;
 	/*
-	 * How long the cluster may fail to answer before the request begins to
-	 * wait for the lock.
+	 * The time limit for the cluster's answers. It applies only until the
+	 * request begins to wait for another program's lock.
 	 */
 	int64_t timeout_ns;
 

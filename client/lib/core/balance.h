@@ -75,8 +75,8 @@ struct balance {
  */
 struct balance_place {
 	/*
-	 * The number of heavy readers at that node that began before this
-	 * client.
+	 * The number of clients that read much from that node, and that began
+	 * to do so before this client did.
 	 */
 	uint32_t older_count;
 	int64_t min_rtt_ns;
@@ -91,9 +91,10 @@ bool balance_shuns(const struct balance *balance, size_t node, int64_t now_ns);
 
 /*
  * Call when the leader has invited the client to move to `node`. Returns true
- * if large writes are now delayed for that move. The caller then asks its
- * present node to answer the writes that were sent. It ends the delay after it
- * has tried the new node.
+ * if the client accepts. It then sends no further large writes, so that the
+ * move causes none to be sent twice. The caller asks the present node to answer
+ * the writes that were already sent. After the caller has tried the new node,
+ * it lets large writes be sent again.
  */
 bool balance_invited(struct balance *balance, struct inflight *inflight,
 		     size_t node, int64_t now_ns);
@@ -105,7 +106,8 @@ bool balance_is_move_due(const struct inflight *inflight,
 			 const struct call *call, int64_t now_ns);
 
 /*
- * Returns the index of the best node in `offers`, or `count` if none is better
+ * Chooses a node to move to. `offers` has the load and distance of the
+ * candidates. Returns the index of the best one, or `count` if none is better
  * than the present node `here`.
  */
 size_t balance_choose(const struct balance_place *here,
@@ -125,9 +127,10 @@ void balance_link_lost(struct balance *balance);
 void balance_defer_data_search(struct balance *balance, bool is_new_link,
 			       int64_t now_ns);
 /*
- * Returns true if a client that is connected to a witness should search for a
- * data node now. The thread that waits for `call` must also have time for the
- * search.
+ * Returns true if the client should now search for a node that keeps file data.
+ * Call it while the client is connected to a witness, a node that keeps little.
+ * The thread that waits for `call` runs the search, so the result is false if
+ * that call's deadline is too near.
  */
 bool balance_is_data_search_due(const struct balance *balance,
 				const struct call *call, int64_t now_ns);

@@ -55,8 +55,9 @@ struct belonging {
 	/* copy that survives a crash; may be NULL */
 	struct belonging_saved *saved;
 	/*
-	 * Since when only nodes of another cluster or history have answered; 0
-	 * if that is not so.
+	 * The time since which all answers have come from nodes of another
+	 * cluster or log history; 0 if the last answer came from the client's
+	 * own cluster.
 	 */
 	int64_t doubt_ns;
 	/* When a node of another cluster or history last answered. */
@@ -65,8 +66,8 @@ struct belonging {
 };
 
 /*
- * Takes over the mark that an earlier process has left in *saved, and keeps
- * *saved up to date from now on.
+ * Loads the cluster's id and the latest log entry from *saved, where an earlier
+ * process has left them. Keeps *saved up to date from now on.
  */
 void belonging_attach(struct belonging *belonging,
 		      struct belonging_saved *saved);

@@ -52,13 +52,14 @@ struct call {
 	struct wire_sink *sink;
 	bool mutation;
 	/*
-	 * The call does not wait for this client's earlier changes to be sent
-	 * (client/lib/session.h).
+	 * If true, the call may overtake earlier changes that this client has
+	 * buffered and not yet sent (client/lib/session.h).
 	 */
 	bool first;
 	/*
 	 * The call only serves status reports; no program sees its answer. So
-	 * even a client that has stopped may make it (F39).
+	 * it is allowed even after the client was stopped, when other calls
+	 * fail (F39).
 	 */
 	bool is_for_status;
 	/*
@@ -66,8 +67,10 @@ struct call {
 	 * a retry.
 	 */
 	bool takes_busy;
-	/* The only session in which this mutation may take effect; 0 for
-	 * any. */
+	/*
+	 * If not 0, the id of a session: this mutation takes effect only while
+	 * that session lasts.
+	 */
 	uint64_t fence;
 	int64_t deadline_ns; /* a time of CLOCK_MONOTONIC_RAW */
 	/*
@@ -81,17 +84,18 @@ struct call {
 	 */
 	bool persists;
 	/*
-	 * From this time (CLOCK_MONOTONIC_RAW) on, the call stops waiting for
-	 * another client's delegation. An answer with awaits_holder then ends
-	 * it without effect, to be repeated later (asker.h). 0 means never.
+	 * A change may have to wait until another client returns its delegation
+	 * (its exclusive right to files). The node then answers with
+	 * awaits_holder. From this time (CLOCK_MONOTONIC_RAW) on, such an
+	 * answer ends the call without effect, and the caller repeats it later
+	 * (asker.h). 0 means never.
 	 */
 	int64_t gives_way_ns;
-	struct saved_call
-		/*
-		 * Records the progress of a change, so that another process can
-		 * finish it after a crash. May be NULL.
-		 */
-		*saved;
+	/*
+	 * Records the progress of a change, so that another process can finish
+	 * it after a crash. May be NULL.
+	 */
+	struct saved_call *saved;
 
 	/* The fields from here to `reason` are the call's outcome. */
 	/*
@@ -114,8 +118,9 @@ struct call {
 	/* Private to exchange.c. */
 	enum call_need need;
 	/*
-	 * The session in which it was checked that the call's file names refer
-	 * to no file whose lock was lost (fences.h).
+	 * A call must not change a file whose lock was lost (fences.h), so the
+	 * file names in the call are looked up and checked first. This is the
+	 * session in which that check was made.
 	 */
 	uint64_t checked_in;
 	unsigned int names_checked;
@@ -127,8 +132,9 @@ struct call {
 	enum call_state state;
 	bool is_probe;
 	/*
-	 * The request is being cancelled. A probe, which has the same sequence
-	 * number and always fails, is sent in its place.
+	 * The request is being cancelled. In its place the client sends a
+	 * request that has the same sequence number and always fails, so that
+	 * the original can no longer take effect.
 	 */
 	bool is_withdrawn;
 	/*
@@ -139,9 +145,10 @@ struct call {
 	bool expired;	  /* its time limit has ended it */
 	int64_t begun_ns; /* when it was put in flight */
 	/*
-	 * The call is not sent until it can acknowledge this sequence number,
-	 * so that the change with that number cannot take effect later. 0 if
-	 * the call need not wait.
+	 * The sequence number of a change that the client has given up; 0 if
+	 * there is none to wait for. That change must not take effect after
+	 * this call. So this call is sent only when it can acknowledge that
+	 * number, which needs all older changes to have ended.
 	 */
 	uint64_t after_seq;
 	int64_t retry_ns;

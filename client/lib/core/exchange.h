@@ -51,8 +51,9 @@ bool exchange_changes_tree(const struct call *call);
 void exchange_bind(const struct fences *fences, struct call *call);
 
 /*
- * If the call is a suitable read, lets it return data that is up to stale_ms
- * old, or read from `view`, the frozen tree of a backup.
+ * Lets a read return older data. The data may be up to stale_ms old, or come
+ * from `view`, the frozen tree of a backup. Calls for which that is not
+ * possible stay unchanged.
  */
 void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view);
 

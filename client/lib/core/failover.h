@@ -44,7 +44,10 @@ struct failover {
 	bool has_tried_home;
 	int64_t moved_ns;
 	int64_t hold_ns;
-	/* A connection that is still open is not given up before this time. */
+	/*
+	 * Before this time, the client does not leave a node to which its
+	 * connection is still open.
+	 */
 	int64_t stay_ns;
 	/* The earliest time of the next search for another node. */
 	int64_t search_ns;

@@ -41,9 +41,9 @@
 #define INFLIGHT_CALLS_MAX 128u
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
 /*
- * A separate limit on the bytes in flight of writes that the node may delay, to
- * commit many together. The senders of such writes have asked for this larger
- * room.
+ * A node may delay certain writes, to commit many together. This limits the
+ * bytes in flight of those writes. It applies to them in place of
+ * INFLIGHT_BYTES_MAX.
  */
 #define INFLIGHT_STREAM_BYTES_MAX (80u * 1024 * 1024)
 /*
@@ -100,7 +100,8 @@ struct inflight {
 	int64_t shunned_ns;
 	bool must_pause;    /* pause before the next connection */
 	/*
-	 * Before a move to another node, large writes are not sent until this
+	 * While the client prepares a move to another node, it sends no large
+	 * writes, so that it need not send them twice. They wait until this
 	 * time, or until the link is lost (inflight_holds()).
 	 */
 	int64_t held_until_ns;
@@ -120,17 +121,18 @@ struct inflight {
 	 */
 	int64_t avoid_ns[INFLIGHT_NODES_MAX];
 	/*
-	 * The total delay by slow links that nodes have reported
-	 * (inflight_slowed()). May be read without the lock that guards this
-	 * struct.
+	 * The total time for which data has waited for slow links, as the nodes
+	 * have reported it (inflight_slowed()). May be read without the lock
+	 * that guards this struct.
 	 */
 	_Atomic int64_t slowed_ns;
 	/*
-	 * paused_ns is the total time for which commits have waited for nodes
-	 * that lag but catch up. That time is no outage, so it extends the
-	 * default time limit (U-11). It stops growing once the program has set
-	 * its own limit (has_chosen_limit). Both fields may be used without the
-	 * lock that guards this struct.
+	 * paused_ns is the total time for which commits have waited for slow
+	 * nodes that were catching up. Such a wait is no outage, so it is added
+	 * to the default time limit of calls (U-11). has_chosen_limit is true
+	 * once the program has set a time limit itself; paused_ns then stops
+	 * growing. Both fields may be used without the lock that guards this
+	 * struct.
 	 */
 	_Atomic int64_t paused_ns;
 	_Atomic bool has_chosen_limit;
@@ -183,8 +185,9 @@ void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns);
  * request that always fails. If the change was executed, the cluster repeats
  * its answer; otherwise the probe uses the number up.
  *
- * New mutations wait until all probes have ended. They would acknowledge the
- * old answers, which the cluster then forgets.
+ * New mutations wait until all probes have ended. A new mutation would
+ * acknowledge the answers to the crashed process's changes, and the cluster
+ * would then forget those answers.
  */
 void inflight_add_probe(struct inflight *inflight, struct call *probe,
 			struct saved_call *saved, int64_t now_ns);
@@ -205,10 +208,10 @@ bool inflight_expire(struct inflight *inflight, int64_t now_ns);
 
 /*
  * Stops the client. From now on it makes only calls for the status and calls
- * that end a session, and none at all if it has lost its cluster. All other
- * calls end now, with stop_err or UNKNOWN. `reason` must stay valid. Returns
- * true if an ended call was only partly sent; the caller must then drop the
- * link.
+ * that end a session. If its cluster was replaced by another, it makes no calls
+ * at all. All other calls end now, with stop_err or UNKNOWN. `reason` must stay
+ * valid. Returns true if an ended call was only partly sent; the caller must
+ * then drop the link.
  */
 bool inflight_stop(struct inflight *inflight, const char *reason);
 
@@ -218,8 +221,10 @@ bool inflight_stop(struct inflight *inflight, const char *reason);
  */
 int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns);
 
-/* Returns true if a call that was just added may make inflight_due_ns()
- * earlier. */
+/*
+ * Returns true if the I/O code may have to wake up earlier because of this
+ * newly added call. It must then call inflight_due_ns() again.
+ */
 bool inflight_is_urgent(const struct call *call);
 
 /* --- sending --- */
@@ -278,10 +283,10 @@ void inflight_heard(struct inflight *inflight, int64_t now_ns);
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
 
 /*
- * Returns the total time so far that does not count against a call's time
- * limit, such as delays by slow links. is_patient is the call's field of that
- * name. Code that waits outside a call extends its own deadline by the growth
- * of this total.
+ * Some delays, such as those by slow links, do not count against a call's time
+ * limit. Returns the total of these delays so far. With is_patient, the total
+ * includes waits for slow nodes that catch up (paused_ns). Code that waits
+ * outside a call extends its own deadline by the growth of this total.
  */
 int64_t inflight_excused_ns(const struct inflight *inflight, bool is_patient);
 
@@ -308,9 +313,10 @@ void inflight_note_delivery(struct inflight *inflight, int64_t now_ns);
 bool inflight_is_stalled(const struct inflight *inflight, int64_t now_ns);
 
 /*
- * Reports that bytes have arrived; is_partial says that they end inside a
- * frame. All answers wait behind that frame, so the time in which it grows
- * counts against no time limit.
+ * Reports that bytes have arrived. is_partial says that they end in the middle
+ * of a frame. No other answer can arrive before that frame is complete. So
+ * while more of the frame keeps arriving, the time does not count against any
+ * call's time limit.
  */
 void inflight_note_download(struct inflight *inflight, bool is_partial,
 			    int64_t now_ns);
@@ -363,13 +369,17 @@ void inflight_leave(struct inflight *inflight, int64_t now_ns);
 void inflight_shun(struct inflight *inflight, struct call *refused,
 		   int64_t now_ns);
 
-/* Can the client change to this node without disturbing a call? */
+/*
+ * Returns true if the client can switch to this other node now: no call is in
+ * flight, and the node is not being avoided.
+ */
 bool inflight_may_move(const struct inflight *inflight, size_t node,
 		       int64_t now_ns);
 
 /*
- * Call when a program begins to wait for the writes of this file. Returns true
- * if the node may be delaying the commit of one of them, and must be told.
+ * A node may delay writes, to commit many together. Call this when a program
+ * begins to wait for the writes of this file. Returns true if the node may be
+ * delaying one of them; the caller must then tell the node to commit it now.
  */
 bool inflight_end_stream(struct inflight *inflight, uint64_t ino);
 

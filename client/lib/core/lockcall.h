@@ -63,15 +63,16 @@ enum lockcall_op {
 	 */
 	LOCKCALL_RETURN,
 	/*
-	 * Makes the session have exactly the locks of `table` on the file, and
-	 * wait for none. The session must have had each of these locks. Earlier
-	 * commands without an answer can no longer take effect. Fails with
-	 * NOENT if the file is gone.
+	 * Sets the session's locks on the file to exactly those in `table`, and
+	 * cancels its waiting requests there. `table` may contain only locks
+	 * that the session had before. Earlier commands without an answer can
+	 * no longer take effect. Fails with NOENT if the file is gone.
 	 */
 	LOCKCALL_RESET,
 	/*
-	 * Does LOCKCALL_RESET. If nobody else has or wants a lock, it also
-	 * takes the lock delegation, and `value` is 1.
+	 * Does LOCKCALL_RESET. If no other client has or wants a lock on the
+	 * file, it also takes the lock delegation (see LOCKCALL_BORROW), and
+	 * `value` is 1.
 	 */
 	LOCKCALL_RESET_BORROW,
 	/*
@@ -80,15 +81,16 @@ enum lockcall_op {
 	 */
 	LOCKCALL_CLEAR,
 	/*
-	 * Gives the new `session`, before it is in use, the locks in `table`,
-	 * which the session `expired` had. Fails with LOCKED if another client
-	 * has taken one of them (F49).
+	 * The session `expired` had the locks in `table`. This operation gives
+	 * them to the new `session`, before that session is in use. Fails with
+	 * LOCKED if another client has taken one of them (F49).
 	 */
 	LOCKCALL_RECLAIM,
 	/*
 	 * Like LOCKCALL_RECLAIM, but fails if another client has taken any lock
-	 * on the file since the expiry. The session gets the lock delegation
-	 * until its LOCKCALL_RESET.
+	 * on the file since the old session expired. The new session also gets
+	 * the right to grant the file's locks by itself (the lock delegation),
+	 * until it does a LOCKCALL_RESET.
 	 */
 	LOCKCALL_RECLAIM_UNTOUCHED,
 	/* `value` gets the first four bytes of the file, in host byte order. */

@@ -65,8 +65,9 @@ bool ownership_answered(struct ownership *ownership, struct inflight *inflight,
 
 /*
  * Stops the mount and drops the session in use, so that no further change is
- * sent. knows_all says that no earlier process of this mount can still have a
- * change in flight.
+ * sent. Set knows_all if `inflight` has all changes of this mount that may
+ * still take effect. That is not so if an earlier process of the mount may have
+ * left one in flight.
  */
 void ownership_stop(struct ownership *ownership, struct inflight *inflight,
 		    bool knows_all, const char *reason);

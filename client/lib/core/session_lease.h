@@ -38,8 +38,10 @@ struct session_lease {
 	uint64_t id;	    /* the session in use; 0 if there is none */
 	uint64_t latest_id; /* the last session, even after it has ended */
 	/*
-	 * The session latest_id has got back all locks of the expired sessions
-	 * from this id on (F49); 0 if it has inherited none.
+	 * A new session can get back the locks of an expired one (F49). The
+	 * session latest_id has got back all locks of this client's earlier
+	 * sessions whose id is at least inherits_from. 0 if it has got back
+	 * none.
 	 */
 	uint64_t inherits_from;
 	uint64_t next_seq;
@@ -55,16 +57,22 @@ struct session_lease {
 	_Atomic int64_t life_ns;
 	int64_t renewed_boot_ns;
 	/*
-	 * When the next renewal is due, if renewals are timed to coincide with
-	 * those of other clients (session_lease_align()); otherwise 0.
+	 * Clients can time their renewals to coincide, so that they share one
+	 * log entry (session_lease_align()). This is when the next such renewal
+	 * is due; 0 if renewals are not timed in that way.
 	 */
 	int64_t beat_boot_ns;
 	/*
-	 * The cluster keeps removed files until this session has acknowledged
-	 * their removal. May be read without the lock too.
+	 * True if the cluster keeps each removed file until this session has
+	 * acknowledged the removal, because the client may have the file open.
+	 * May be read without the lock that guards this struct.
 	 */
 	_Atomic bool keeps_files;
-	bool is_eager;		  /* renew after an eighth of life_ns */
+	/*
+	 * If true, the session is renewed after an eighth of life_ns, and not
+	 * after a third.
+	 */
+	bool is_eager;
 	/*
 	 * An administrator has banned the client, so it opens no further
 	 * session (F47).
@@ -121,8 +129,9 @@ uint64_t session_lease_valid(const struct session_lease *lease,
 			     int64_t boot_ns);
 
 /*
- * Returns true if `session` is the latest session, or if the latest session has
- * got back all its locks.
+ * Returns true if the locks taken in `session` have not been lost to a change
+ * of session. That is so if `session` is the client's latest session, or if the
+ * latest session has got back all locks of `session`.
  */
 bool session_lease_continues(const struct session_lease *lease,
 			     uint64_t session);

@@ -29,9 +29,12 @@
 /* This environment variable names the descriptor of the file. */
 #define MOUNTSTATE_VARIABLE "RAFTFS_MOUNT_STATE"
 #define MOUNTSTATE_VERSION  1u
-/* The version after a remount has revived a stopped mount. The layout is the
- * same. Releases before 0.23.0 must refuse this state, because they would serve
- * the files that were open before the revival. */
+/*
+ * The state gets this version once a remount has made a stopped mount serve
+ * again. The layout is the same as in version 1. Releases before 0.23.0 must
+ * refuse such a state: files that were open before the remount must fail, and
+ * those releases would serve them.
+ */
 #define MOUNTSTATE_VERSION_REVIVED 2u
 
 #define MOUNTSTATE_REQUESTS_MAX	   (1u << 16)
@@ -64,15 +67,18 @@ struct mountstate_request {
 struct mountstate_progress {
 	/* Whether the request's change was sent, and its outcome. */
 	struct saved_call call;
-	/* The index of the buffer that has the rest of a long request. */
+	/*
+	 * For a request that is too long for mountstate_request.bytes: the
+	 * index of the buffer in mountstate.bodies that holds it.
+	 */
 	struct checked_word body;
 };
 
 /* A change that the cluster may lack: saved_changes.h. */
 struct mountstate_change {
 	_Atomic uint64_t serial;
-	struct mountstate_change *prev,
-		*next; /* list links; valid in this process only */
+	/* List links; valid in this process only. */
+	struct mountstate_change *prev, *next;
 
 	/* The checksum covers `serial`, the fields from `list` to `bytes`, and
 	 * the data. */
@@ -92,10 +98,16 @@ struct mountstate_change {
 	/* The only session in which the change may be sent; 0 if any session
 	 * will do. */
 	struct checked_word fence;
-	/* The serial of the first change in the command that carried this
-	 * change; 0 if this change was never sent. */
+	/*
+	 * One command to the cluster can carry several changes. This is the
+	 * `serial` of the first change in the command that carried this one; 0
+	 * if this change was never sent.
+	 */
 	struct checked_word sent_with;
-	/* The progress of the command that begins with this change. */
+	/*
+	 * If this change is the first in a command to the cluster: whether that
+	 * command was sent, and its outcome.
+	 */
 	struct saved_call call;
 };
 
@@ -105,26 +117,37 @@ struct mountstate_open {
 	void *object; /* valid in the present process only */
 	uint64_t ino;
 	uint64_t opened_by; /* the id of the request that opened it */
-	/* The id of the last request whose reply reported a failure. */
+	/*
+	 * The id of the last fsync request on this description that was
+	 * answered with an error.
+	 */
 	uint64_t told_by;
 	/* Only release 0.10.0 uses told_by_fsync and told_by_close. */
 	uint64_t told_by_fsync;
 	uint64_t told_by_close;
-	/* A copy of this field of struct loss_cursor. */
+	/*
+	 * A copy of loss_cursor.count: the mount's count of lost writes when
+	 * `stop` was last updated.
+	 */
 	_Atomic uint64_t loss_count;
 	uint32_t flags; /* the flags of open(2) */
 	uint8_t is_dir;
-	/* inherits_loss and `stop` are copies of those fields of struct
-	 * loss_cursor. */
+	/*
+	 * Copies from struct loss_cursor. inherits_loss says that the next
+	 * fsync must fail, because written data was lost. `stop` is the error
+	 * with which every call on this description fails, or 0.
+	 */
 	_Atomic uint8_t inherits_loss;
 	_Atomic uint8_t stop;
 	/* The description uses FUSE's direct_io, with or without O_DIRECT. */
 	uint8_t is_direct;
 	union {
-		/* For a directory: the value of `object` when the note of its
-		 * listing was written (dir_notes.h). Release 0.10.0 updates
-		 * only `object`, so a difference means that the note is out of
-		 * date. */
+		/*
+		 * Only for a directory: the value that `object` had when the
+		 * state of its listing was last saved (dir_notes.h). Release
+		 * 0.10.0 changes `object` without saving that state. So if the
+		 * two fields differ, the saved state is out of date.
+		 */
 		void *noted_object;
 		int32_t opener; /* for a file: the process that opened it */
 	};
@@ -183,8 +206,10 @@ struct mountstate_locker {
 	uint32_t since_sec;
 };
 
-/* A value of mountstate_inode.is_dir: the mount has removed the directory under
- * a delegation. */
+/*
+ * A value of mountstate_inode.is_dir. It means that the mount has removed the
+ * directory under a delegation, that is, locally before it told the cluster.
+ */
 #define MOUNTSTATE_REMOVED_DIR 2u
 
 /* An inode that the kernel has: cache/inodes.h. */
@@ -199,7 +224,10 @@ struct mountstate_inode {
 	uint32_t parent_low;
 };
 
-/* A part of a note: dir_notes.h. */
+/*
+ * One piece of a note, which is a saved value of any length about a directory
+ * (dir_notes.h).
+ */
 struct mountstate_note {
 	_Atomic uint64_t owner;
 	uint32_t next;	/* index of the next part plus 1; 0 in the last part */
@@ -214,32 +242,44 @@ struct mountstate_note {
  * (old_opens.h). */
 struct mountstate_generation {
 	_Atomic uint64_t ino;
-	/* Handles up to this number belong to earlier generations of the
-	 * inode. */
+	/*
+	 * Open-file handles up to this number were opened before the inode got
+	 * its present FUSE generation number.
+	 */
 	uint64_t last_earlier_handle;
 	uint32_t generation;
-	/* The number of descriptions from before the revival that have this
-	 * generation and are still open. */
+	/*
+	 * How many open file descriptions from before the remount are still
+	 * open with this `generation` of the inode.
+	 */
 	uint32_t old_count;
 	uint8_t is_removed_dir;
 	uint8_t spare[7];
 };
 
-/* How far the saving of unsent files has come: file/unsent.h. */
+/*
+ * A stopped mount saves the files with unsent changes to a local directory
+ * (file/unsent.h). This struct records the progress of that.
+ */
 struct mountstate_unsent {
 	/* The errno of the last attempt; 0 if no attempt has failed. */
 	_Atomic int32_t eno;
 	_Atomic uint8_t is_saved;
-	/* `dir` has been created. If 0, `dir` only names the place where that
-	 * failed. */
+	/*
+	 * 1 if the directory `dir` has been created. If 0, `dir` names the
+	 * place where creating it has failed.
+	 */
 	_Atomic uint8_t has_dir;
 	/* Some changes are missing, because their copies were damaged or found
 	 * no room. */
 	_Atomic uint8_t lacks_changes;
 	uint8_t spare;
 	char dir[256];
-	/* The file time of the cluster's latest answer, and of the last contact
-	 * before the unsent changes (saved_changes.h). */
+	/*
+	 * heard_ns is the cluster's time, as in file timestamps, of its latest
+	 * answer. contact_ns is the value that heard_ns had when changes began
+	 * to wait unsent (saved_changes.h).
+	 */
 	_Atomic int64_t heard_ns;
 	_Atomic int64_t contact_ns;
 };
@@ -260,7 +300,10 @@ enum mountstate_kind {
 struct mountstate_head {
 	uint64_t magic;
 	uint32_t version;
-	/* A record found no room, so no other process can continue. */
+	/*
+	 * Set if a record could not be stored for lack of room. No other
+	 * process can then take over the mount.
+	 */
 	_Atomic uint32_t is_incomplete;
 	/* For each enum mountstate_kind: the records from this index on were
 	 * never used. */
@@ -317,18 +360,24 @@ struct mountstate_head {
 	/* The watcher's descriptor of the program file that ran before the last
 	 * upgrade; 0 if there is none. */
 	int32_t fallback_fd;
-	/* The program of fallback_fd does not save uncommitted changes. */
+	/*
+	 * Set if the program of fallback_fd is an old release that keeps no
+	 * copies of uncommitted changes, so that its crash loses them.
+	 */
 	uint32_t is_fallback_lossy;
 	int64_t upgraded_raw_ns;
 	struct ownership ownership;
 
 	struct saved_session saved_session;
 
-	/* The progress of the directory delegation
-	 * (delegation/saved_outbox.h). */
+	/*
+	 * The next three fields record how far the changes made under a
+	 * directory delegation have been committed (delegation/saved_outbox.h).
+	 */
 	/* The delegation's number; 0 if there is no delegation. */
 	struct checked_word delegation;
-	struct checked_word parts_done;
+	struct checked_word parts_done; /* number of committed commands */
+	/* The number of saved copies of changes (saved_changes.h). */
 	struct checked_word outbox_count;
 
 	/* The kernel allows MAP_SHARED on a description with direct_io. */
@@ -336,11 +385,16 @@ struct mountstate_head {
 
 	struct belonging_saved belonging;
 
-	/* A remount is reviving the stopped mount, and the next process must
-	 * complete that (revival.h). */
+	/*
+	 * Set while a remount makes the stopped mount serve again. The mount's
+	 * next process must complete that work (revival.h).
+	 */
 	_Atomic uint64_t is_reviving;
-	/* Handles up to this number were opened before the last revival
-	 * (old_opens.h); 0 if there was no revival. */
+	/*
+	 * A remount can make a stopped mount serve again. Handles up to this
+	 * number were opened before the last such remount, and calls on them
+	 * fail (old_opens.h). 0 if there was no such remount.
+	 */
 	uint64_t last_old_handle;
 
 	struct mountstate_unsent unsent;

@@ -127,8 +127,12 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
  * to this request. */
 bool requests_was_unanswered(uint64_t id);
 
-/* Returns the progress of a request that will be repeated; NULL if request `id`
- * will not be. Call it before any thread reads requests. */
+/*
+ * A request that the previous process left unanswered may be executed again.
+ * Returns the record of how far the change of request `id` has got, or NULL if
+ * that request will not be executed again. Call it before any thread reads
+ * requests.
+ */
 struct saved_call *requests_find_left(uint64_t id);
 
 /* Refuses all changes from this thread of a dead mount process, as long as the

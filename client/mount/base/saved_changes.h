@@ -64,16 +64,23 @@ bool saved_changes_exist(void);
 
 /* --- the last contact with the cluster before the saved changes (P8) --- */
 
-/* Records that an answer has shown the cluster's file time (its clock for
- * timestamps of files) to be at least file_ns. The value becomes the last
- * contact when a change is next saved while no other saved change exists.
- * is_present says that file_ns is the time of the answer itself. file_ns then
- * also replaces a value that is over a second higher, because the date was
- * stepped back. */
+/*
+ * Records that an answer has shown the cluster's file time (its clock for
+ * timestamps of files) to be at least file_ns. The highest such time is kept.
+ * When a change is saved while no other saved change exists, that time becomes
+ * the result of saved_changes_contact_ns().
+ *
+ * is_present says that file_ns is the time of the answer itself. If the kept
+ * time is then over a second higher, the cluster's date was set back, and
+ * file_ns replaces the kept time.
+ */
 void saved_changes_hear(int64_t file_ns, bool is_present);
 
-/* Records that the cluster has committed a delegated change with this file
- * time. */
+/*
+ * Records that the cluster has committed a change that this mount made under a
+ * delegation. file_ns is the timestamp of that change. The time of the last
+ * contact with the cluster is raised to file_ns.
+ */
 void saved_changes_confirm(int64_t file_ns);
 
 /* Returns the file time of the last contact with the cluster; 0 if unknown. Any
@@ -88,8 +95,11 @@ int64_t saved_changes_contact_ns(void);
 void saved_changes_keep(void);
 bool saved_changes_are_kept(void);
 
-/* On a stopped mount, keeps dirty pages of a mapping as a saved change. The
- * `head` of that change is the file offset, padded with zeros. */
+/*
+ * Saves dirty pages of a memory mapping as a change, when the mount has stopped
+ * and cannot send them. The `head` of that change is the file offset, padded
+ * with zeros.
+ */
 void saved_changes_keep_pages(uint64_t ino, uint64_t offset, struct bytes data);
 
 /* Sets *changes to an array of all changes, oldest first, and returns their
@@ -99,9 +109,12 @@ size_t saved_changes_list_all(struct mountstate_change ***changes);
 
 /* --- in the next process --- */
 
-/* Loads the changes that the previous process has left, and drops damaged ones.
- * Call it after requests_resume(). After an orderly hand-over no change remains
- * to be sent, but those that a stopped mount keeps stay. */
+/*
+ * Loads the changes that the previous process has left, and drops damaged ones.
+ * Call it after requests_resume(). If that process did not crash, it has left
+ * no change to send. A stopped mount may still have the copies that it could
+ * not send (saved_changes_keep()); these stay.
+ */
 void saved_changes_resume(bool has_crashed);
 
 /* Sets *changes to the changes of a list, oldest first and linked as by

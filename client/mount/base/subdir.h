@@ -31,8 +31,11 @@ void subdir_set_path(const char *path, bool is_whole);
 /* Writes the path from the cluster's root to the mount's root into `path`. */
 void subdir_path(struct raftfs *fs, char *path, size_t bytes);
 
-/* Gives the connection `to` the mount's root, with the access to it that the
- * connection `from` already has. */
+/*
+ * Makes the mount's root directory the root of the connection `to` as well.
+ * `to` also gets the ticket (proof of access) that the connection `from` has
+ * for that directory.
+ */
 void subdir_share(struct raftfs *from, struct raftfs *to);
 
 /* Returns the inode number of the mount's root; RAFTFS_ROOT_INO without -o

@@ -49,8 +49,11 @@ struct cache {
 	/* All zero if the mount runs on a node. The node's shared pages then
 	 * show whether a cached reply is valid. */
 	struct cache_judge judge;
-	/* Returns true if the inode has delegated changes that the cluster
-	 * lacks. NULL if the mount takes no directory delegations. */
+	/*
+	 * Returns true if the mount has changed the inode locally, under a
+	 * directory delegation, and the cluster does not have that change yet.
+	 * NULL if the mount takes no directory delegations.
+	 */
 	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *behind_ctx;
 	struct raftfs *fs;
@@ -76,8 +79,11 @@ struct cache_counts {
 };
 struct cache_counts cache_count(struct cache *cache);
 
-/* Returns true if the inode has delegated changes that the cluster lacks. No
- * cached reply about the inode may be used then. */
+/*
+ * Returns true if the mount has changed the inode locally, under a directory
+ * delegation, and the cluster does not have that change yet. No cached reply
+ * about the inode may be used then.
+ */
 static inline bool cache_is_behind(const struct cache *cache, uint64_t ino)
 {
 	return cache->is_behind != NULL &&

@@ -27,8 +27,11 @@
 
 #define INODES_PARTS 64u
 
-/* A value for inodes_entry.parent: the parent under which the kernel has the
- * directory is unknown, but the directory has certainly moved away from it. */
+/*
+ * A value for inodes_entry.parent. The directory has moved, and the kernel
+ * still has it below its former parent. The mount does not know which directory
+ * that former parent is.
+ */
 #define INODES_FORMER_PARENT PASTINO_OWN_MAX
 
 /* What the kernel has cached of a regular file. page_cache.h maintains these
@@ -36,9 +39,12 @@
 struct inodes_pages {
 	/* No page in the kernel is older than this version of the file. */
 	uint64_t version;
-	/* The number of the open file description whose open makes the kernel
-	 * drop the file's pages; 0 if there is none. opened_version is the
-	 * file's version at that open. */
+	/*
+	 * At an open, the mount can tell the kernel to drop the file's pages.
+	 * `opener` is the number of the open file description for which it has
+	 * done so; 0 if there is none. opened_version is the file's version at
+	 * that open.
+	 */
 	uint64_t opener;
 	uint64_t opened_version;
 	/* File version at the last page_cache_may_drop(). */
@@ -53,24 +59,35 @@ struct inodes_pages {
 	uint64_t earlier_size;
 	/* The file version at which the size last became smaller. */
 	uint64_t cut_version;
-	/* The kernel announces a buffered append before it sends the WRITE.
-	 * Until this time, the latest announced append counts as under way. */
+	/*
+	 * The kernel sends a GETXATTR before the WRITE of a buffered append,
+	 * which "announces" that append. Until this time, the latest announced
+	 * append counts as under way.
+	 */
 	int64_t append_until_raw_ns;
-	/* Until this time, new readers wait for the announced append; 0 if they
-	 * need not wait. */
+	/*
+	 * Until this time, a new read(2) must wait for the buffered append that
+	 * is under way; 0 if it need not wait.
+	 */
 	int64_t turn_until_raw_ns;
 	/* Until this time, a read(2) may be under way. */
 	int64_t read_until_raw_ns;
-	/* Until this time, a GETATTR for an open descriptor, as before read(2),
-	 * counts as unanswered; 0 after its reply. */
+	/*
+	 * The kernel sends a GETATTR for an open descriptor before read(2) and
+	 * similar calls. Until this time, the kernel is assumed to wait for the
+	 * reply to such a GETATTR; 0 once the mount has replied.
+	 */
 	int64_t asked_until_raw_ns;
 	/* Until this time, the kernel may still be processing a reply that
 	 * lowers the file's size. */
 	int64_t cut_until_raw_ns;
-	/* How many pages the kernel may still read one by one, after the mount
-	 * has failed a read-ahead that reached beyond the file's end. */
+	/*
+	 * The mount fails a read-ahead that reaches beyond the file's end, and
+	 * the kernel may then ask for those pages one by one. This is the
+	 * number of such READs that may still come.
+	 */
 	uint32_t refused_pages;
-	/* The thread that makes the latest announced append; 0 if unknown. */
+	/* The thread that makes the latest buffered append; 0 if unknown. */
 	pid_t appender;
 	/* The thread whose read(2) may be under way; 0 if unknown, or if there
 	 * are several. */
@@ -91,11 +108,16 @@ struct inodes_pages {
 	 * the last drop of all pages. */
 	uint32_t failed_writes;
 	uint32_t dropped_failed_writes;
-	/* True if the kernel cannot tell from the replies that told_version is
-	 * a new version, so it would keep its old pages. */
+	/*
+	 * The kernel drops its pages when a reply has a new size or mtime. This
+	 * is true if told_version is a new version that the kernel has not
+	 * noticed in that way, so it would keep its old pages.
+	 */
 	bool unnoticed;
-	/* True if the kernel will ignore the latest reply with attributes,
-	 * because the mount drops the file's pages before it sends that reply.
+	/*
+	 * True if the kernel will ignore the latest reply with attributes. The
+	 * mount drops the file's pages before it sends that reply, and a drop
+	 * makes the kernel ignore the replies to earlier requests.
 	 */
 	bool was_ignored;
 	/* The mode or owner has changed, and the kernel may still have the old
@@ -123,21 +145,29 @@ struct inodes_dir {
 	pid_t opener;
 	uint64_t opener_handle;
 	int64_t opened_raw_ns;
-	/* When the kernel last got the first page of this directory's listing
-	 * with permission to cache its entries (ops/dir.c). */
+	/*
+	 * When the mount last sent the kernel the first page of this
+	 * directory's listing, and allowed the kernel to cache the entries
+	 * (ops/dir.c).
+	 */
 	int64_t listed_raw_ns;
-	/* After a change of the directory, the kernel may not cache the first
-	 * few failed lookups, because those names are probably about to be
-	 * created. absent_tick is the value of lessee.tick when the change was
-	 * noticed. absent_left is the number of failed lookups that remain
-	 * uncached (lease/lend.c). */
+	/*
+	 * After a change of the directory, the mount does not let the kernel
+	 * cache the first few lookups that find no name. Those names are
+	 * probably about to be created. absent_tick is the value of the counter
+	 * lessee.tick when the mount noticed the change. absent_left is how
+	 * many more such lookups will not be cached (lease/lend.c).
+	 */
 	uint64_t absent_tick;
 	uint8_t absent_left;
 	/* Until this time the kernel may have the directory's own name cached
 	 * (lease/lend.c). */
 	int64_t name_until_raw_ns;
-	/* The kernel was given a second node id for this directory
-	 * (ops/dentries.h). */
+	/*
+	 * The kernel was given a second FUSE node id (a proxy) for this
+	 * directory. A proxy lets rename(2) find a directory that another host
+	 * has moved (ops/dentries.h).
+	 */
 	bool has_proxy;
 	/* The directory's name in its parent, owned by this entry; NULL if
 	 * unknown. */
@@ -148,8 +178,11 @@ struct inodes_dir {
 	/* The parent is unknown, because an earlier process of the mount did
 	 * not save it. */
 	bool is_unplaced;
-	/* While is_unplaced: the thread whose rename(2) has looked the
-	 * directory up last; 0 if the last lookup was for another call. */
+	/*
+	 * Only used while is_unplaced is set. If the last lookup of the
+	 * directory was for a rename(2), this is the thread that made the call;
+	 * otherwise 0.
+	 */
 	pid_t renamer;
 	struct mountstate_note *notes[DIR_NOTES_INODE_KINDS];
 };
@@ -230,10 +263,12 @@ void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
  * forgets the names of files. */
 bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
-/* Records that the mount has removed this directory under a delegation. If that
- * removal is lost, the directory exists again. A remount that revives the
- * stopped mount must then give the directory a new inode in the kernel
- * (base/old_opens.h). */
+/*
+ * Records that the mount has removed this directory locally, under a
+ * delegation. If the mount stops before the cluster has the removal, the
+ * directory still exists there. A remount that makes the mount serve again must
+ * then give the directory a new inode in the kernel (base/old_opens.h).
+ */
 void inodes_note_removed(struct inodes *inodes, uint64_t ino);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);

@@ -42,10 +42,16 @@ struct nodepages {
 	 * nodepages_use() gets that stripe. */
 	pthread_mutex_t replacing;
 	struct raftfs *fs;
-	/* When the node may next be asked to renew its lease. */
+	/*
+	 * The earliest time at which the mount may again ask the node to renew
+	 * the node's read lease. Cached replies may be used only during that
+	 * lease.
+	 */
 	_Atomic int64_t renew_raw_ns;
-	/* A reader has found the pages out of date, so the thread must fetch
-	 * new ones. */
+	/*
+	 * True if a reader has found the node's shared pages out of date.
+	 * `thread` then fetches new ones.
+	 */
 	_Atomic bool wanted;
 	_Atomic bool stopping;
 	bool started;
@@ -79,15 +85,20 @@ static inline bool nodepages_same(const struct nodepages_stripe *stripe,
 	return coherence_same(stripe->set.coherence, hash, since);
 }
 
-/* Returns true if the inode or name may have changed after log index `since`.
- * This is for the thread that invalidates the kernel's pages, so it works even
- * if the node has no read lease. */
+/*
+ * Returns true if the inode or name with this hash may have changed after log
+ * index `since`. Unlike nodepages_same(), it also works while the node cannot
+ * prove that it is up to date (has no read lease). The thread that invalidates
+ * the kernel's page cache needs that.
+ */
 bool nodepages_is_marked(struct nodepages *pages, uint64_t hash,
 			 uint64_t since);
-/* Waits up to timeout_ns until the node has marked further changes in the
- * coherence page. *turns is the page's counter of updates as the last call saw
- * it. Returns false if nothing new was marked, or if there are no pages. Only
- * one thread may call this. */
+/*
+ * Waits up to timeout_ns until the node has recorded further changes of inodes
+ * or names in its shared memory (the coherence page). *turns is that page's
+ * counter of updates as the last call saw it. Returns false if nothing new was
+ * recorded, or if the mount has no shared pages. Only one thread may call this.
+ */
 bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 		    int64_t timeout_ns);
 /* Returns the log index up to which the coherence page shows all changes; 0 if

@@ -71,9 +71,11 @@ struct page_cache {
 	int64_t run_ns;
 	pthread_mutex_t lock;
 	pthread_cond_t job_ended;
-	/* The jobs that wait for the thread `dropper`, protected by `lock`.
-	 * There is at most one job for each request and each change of an open
-	 * file. */
+	/*
+	 * The jobs that wait for the thread `dropper`, protected by `lock`. The
+	 * list is bounded: each FUSE request, and each change of an open file,
+	 * adds at most one job.
+	 */
 	struct page_cache_job *waiting;
 	struct worker_thread dropper;
 };
@@ -127,10 +129,13 @@ enum page_cache_state page_cache_tell(struct page_cache *pages, pid_t thread,
 				      const struct raftfs_attr *attr,
 				      enum page_cache_request request);
 
-/* Lets the kernel keep its pages of a file that only this mount has changed
- * after `version`. If those pages are current, replaces the modification time
- * in *attr by the time that the kernel knows. Returns false if the pages may be
- * older than `version`; the caller must then refresh them before the reply. */
+/*
+ * Lets the kernel keep its pages of a file that only this mount has changed
+ * after `version`. The kernel would drop them if it saw a new modification
+ * time. So if the pages are current, this function replaces that time in *attr
+ * by the one that the kernel knows. Returns false if the pages may be older
+ * than `version`; the caller must then refresh them before the reply.
+ */
 bool page_cache_keep(struct page_cache *pages, uint64_t version,
 		     struct raftfs_attr *attr);
 
@@ -179,16 +184,18 @@ bool page_cache_is_shorter(struct page_cache *pages,
 bool page_cache_is_shrinking(struct page_cache *pages,
 			     const struct raftfs_attr *attr);
 
-/* Returns true if the thread of invalidate.h should now drop the pages of a
- * file that has changed elsewhere. After false, it asks again in a moment. The
- * file has `version` now, and that thread's last drop was for log index
- * seen_index.
+/*
+ * Returns true if the thread of invalidate.h should now drop the pages of a
+ * file that another host has changed. After false, that thread asks again in a
+ * moment. `version` is the file's present version. seen_index is the log index
+ * of the change for which the thread last dropped the pages.
  *
- * The kernel ignores a reply to GETATTR that a drop overtakes, so that read(2)
- * would end at the old size. A program is most likely to read right after a
- * change, and then the kernel drops the pages itself. So the first call for a
- * change returns false. Later calls do so too while the file keeps changing and
- * the kernel notices that itself.
+ * A drop makes the kernel ignore the reply to a GETATTR that is under way, and
+ * read(2) would then end at the old size. That is most likely right after a
+ * change, when programs read the file; such a read makes the kernel drop the
+ * pages itself. So the first call for a change returns false. Later calls also
+ * return false while the file keeps changing and the kernel notices each change
+ * itself.
  */
 bool page_cache_may_drop(struct page_cache *pages, uint64_t ino,
 			 uint64_t version, uint64_t seen_index);
@@ -229,10 +236,12 @@ void page_cache_discard(struct page_cache *pages, uint64_t ino);
 
 void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
 
-/* Call when the kernel announces a buffered write(2) by a GETXATTR, before it
- * has touched any page (record.h). Before an append, this drops the file's
- * pages if the kernel has cached the last one. is_alone says that no other host
- * can write the file now. */
+/*
+ * Call at the GETXATTR that the kernel sends at the start of a buffered
+ * write(2), before it touches any page (record.h). If an append is expected and
+ * the kernel has cached the file's last page, this function drops the file's
+ * pages. is_alone says that no other host can write the file now.
+ */
 void page_cache_announce(struct page_cache *pages, pid_t thread, uint64_t ino,
 			 bool is_alone);
 

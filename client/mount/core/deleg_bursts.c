@@ -13,8 +13,11 @@
 
 #define CREDIT_COMMITS 20
 #define CREDIT_MIN_NS  (50 * NS_PER_MS)
-/* A longer pause between two changes ends their run (struct burst_run). The
- * duration of two commits is added to this limit, for the change itself. */
+/*
+ * If the pause between two changes is longer than this, they belong to
+ * different runs (struct burst_run). The code adds the duration of two commits
+ * to this limit, to allow for the time that a change itself takes.
+ */
 #define PAUSE_MAX_NS NS_PER_SEC
 #define COST_MAX_NS  (500 * NS_PER_MS)
 

@@ -31,7 +31,10 @@ struct burst_run {
 	int64_t since_raw_ns;
 	/* The run ends at this time unless another change extends it. */
 	int64_t until_raw_ns;
-	/* The inode of the latest change; 0 if that was a change of names. */
+	/*
+	 * The inode of the latest change; 0 if that change created, removed or
+	 * renamed a name.
+	 */
 	uint64_t last_ino;
 	uint32_t changes;
 	bool is_burst;
@@ -41,8 +44,10 @@ struct burst_run {
 	} names, inodes, dated;
 };
 
-/* The recent runs, initially all zero. A new run takes the entry with the
- * earliest until_raw_ns. */
+/*
+ * The recent runs (series of changes), initially all zero. A new run replaces
+ * the entry with the earliest until_raw_ns.
+ */
 struct burst_runs {
 	struct burst_run runs[DELEG_BURST_RUNS];
 };

@@ -183,11 +183,14 @@ bool deleg_core_waits_for_room(const struct deleg_core *core)
 	       !deleg_tree_is_broken(core->tree);
 }
 
-/* Returns the number of the last change that the cluster must have before it
+/*
+ * Returns the number of the last change that the cluster must have before it
  * can answer correctly about this inode.
  *
- * While the delegation is ENDING, a reader simply waits for all changes,
- * because that state is short. The exception is a wait for free disk space. */
+ * While the delegation is ENDING, this is simply the last of all changes,
+ * because that state is normally short. The state can last long if the changes
+ * wait for free disk space. The result is then the last change of this inode.
+ */
 static uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
 {
 	uint64_t change;

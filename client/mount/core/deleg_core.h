@@ -49,8 +49,10 @@ struct deleg_core_now {
 
 /* A period during which the cluster certainly keeps the delegation (H8). */
 struct deleg_core_lease {
-	/* The period begins just before the last successful request was first
-	 * sent. */
+	/*
+	 * The period begins just before the mount first sent the latest request
+	 * that the cluster has accepted. Resends of that request do not count.
+	 */
 	struct deleg_core_now start;
 	int64_t whole_ns;
 };
@@ -73,8 +75,11 @@ enum deleg_core_effect {
 	DELEG_CORE_LEASE_OVER = 1 << 5,
 	/* Changes are lost: stop the mount. loss_err has the cause. */
 	DELEG_CORE_LOST = 1 << 6,
-	/* Writes that programs were told had succeeded have begun to wait for
-	 * free disk space. */
+	/*
+	 * The cluster's disks are full, so writes have begun to wait for free
+	 * space. Their programs were already told that these writes had
+	 * succeeded.
+	 */
 	DELEG_CORE_NO_ROOM = 1 << 7,
 };
 
@@ -105,10 +110,12 @@ struct deleg_core {
 	 * before raw_ns. May be NULL. */
 	bool (*has_cached)(void *ctx, int64_t raw_ns);
 	void *has_cached_ctx;
-	/* Returns the last raw time at which a write to the file may have been
+	/*
+	 * Returns the last raw time at which a write to the file may have been
 	 * under way outside the delegation, or INT64_MAX if a write still may
-	 * be. The tree cannot know the attributes of such a file (H4). May be
-	 * NULL. */
+	 * be. After such a write, the mount's own copy of the file's attributes
+	 * (in `tree`) may be wrong (H4). May be NULL.
+	 */
 	int64_t (*bypassed_raw_ns)(void *ctx, uint64_t ino);
 	void *bypassed_ctx;
 	unsigned int effects;
@@ -131,13 +138,19 @@ struct deleg_core {
 	 * of up to COMMAND_BATCH_MAX_BYTES. */
 	bool holds_trees;
 	bool long_batches;
-	/* True if the delegation has taken whole subtrees before programs
-	 * changed them. It may then cover directories that `tree` does not
-	 * have. */
+	/*
+	 * True if the mount has asked for whole subtrees in advance, before
+	 * programs changed them. The delegation may then cover directories that
+	 * are missing from `tree`, the mount's copy of the delegated
+	 * directories.
+	 */
 	bool is_ahead;
 	bool is_recalled;
-	/* True if a program has made a change while the delegation was ENDING,
-	 * so that the end has interrupted its work. */
+	/*
+	 * True if a program has tried to make a change while the delegation was
+	 * ENDING. That shows that the delegation has ended in the middle of the
+	 * program's work.
+	 */
 	bool is_missed;
 	bool stopping;
 
@@ -149,8 +162,11 @@ struct deleg_core {
 	/* Somebody waits for the changes up to this number, so they are sent at
 	 * once. */
 	uint64_t wanted;
-	/* The number of parts (commands in batches) that the cluster has
-	 * committed under this delegation. */
+	/*
+	 * Changes are sent as commands, several in one batch. This is the
+	 * number of commands that the cluster has committed under this
+	 * delegation.
+	 */
 	uint64_t done;
 
 	struct deleg_core_flight {
@@ -171,8 +187,11 @@ struct deleg_core {
 	/* When the present batch was sent for the first time. */
 	struct deleg_core_now first_try;
 	int64_t retry_raw_ns;
-	/* The number of parts (commands in batches) sent under this delegation,
-	 * with or without an answer. The cluster may have all of them. */
+	/*
+	 * The number of commands that were sent in batches under this
+	 * delegation, with or without an answer. The cluster may have all of
+	 * them.
+	 */
 	uint64_t sent;
 	/* The most bytes of a batch that one request carries; adapted to the
 	 * speed of the link. */
@@ -180,26 +199,40 @@ struct deleg_core {
 	/* The capacity of a batch, if long_batches is set. */
 	size_t batch_bytes;
 	bool is_log_full; /* the last batch got NOSPC */
-	/* True once the cluster has broken the delegation. The remaining
-	 * batches are then marked as late, and the cluster applies them only if
-	 * no other session has changed the delegated inodes. */
+	/*
+	 * True once the cluster has ended the delegation by force. The
+	 * remaining batches of changes are then marked as late. The cluster
+	 * applies late batches only if no other session has changed the
+	 * delegated inodes.
+	 */
 	bool is_late;
-	/* True if the mount may end the delegation at once. If false and the
-	 * lease is over, the mount first asks the cluster whether older data in
-	 * the write cache may still be sent (H13). */
+	/*
+	 * True if the mount may end the delegation without a further question
+	 * to the cluster. The question is needed if the lease is over and the
+	 * write cache has data from before its end. The mount then asks whether
+	 * that data may still be sent (H13).
+	 */
 	bool may_end;
 
-	/* The state of deleg_core_deposit.h, which sends large writes as chunks
-	 * (deposits). It is kept from one delegation to the next. */
+	/*
+	 * Large writes are not sent inside a batch. Their data goes to the
+	 * nodes in advance, as "deposits" (deleg_core_deposit.h). This struct
+	 * has the state for that, and is kept from one delegation to the next.
+	 */
 	struct deleg_core_stream {
 		uint64_t unsynced_bytes; /* written since the last fsync */
-		/* Bytes covered by the last fsync that had any data. */
+		/*
+		 * The value of unsynced_bytes at the last fsync at which it was
+		 * not 0.
+		 */
 		uint64_t synced_bytes;
 		/* Writes up to this length are sent inside their batch, and
 		 * never as a deposit. */
 		size_t inline_bytes_max;
-		/* The node has asked for deposits also for small writes
-		 * (FileReply.prefers_stores). */
+		/*
+		 * True if the node has asked that the data of small writes be
+		 * sent in advance too, as deposits (FileReply.prefers_stores).
+		 */
 		bool is_preferred;
 		/* The most data in one deposit; 0 if the node accepts no
 		 * deposits. */
@@ -233,8 +266,11 @@ struct deleg_core {
 	bool is_acquiring;
 	int64_t not_before_raw_ns;
 	struct recall_pause pause;
-	/* When a delegation last ended by a recall that interrupted no
-	 * program's work. */
+	/*
+	 * When a delegation last ended because another client wanted it, after
+	 * this mount had done enough work under it and its programs had
+	 * finished.
+	 */
 	int64_t handed_raw_ns;
 	struct deleg_walk walk;
 	struct burst_runs threads, dirs;
@@ -243,15 +279,23 @@ struct deleg_core {
 	int64_t commit_cost_ns;
 
 	struct deleg_core_return to_return;
-	/* The number of the last delegation that ended because the cluster
-	 * refused a request. */
+	/*
+	 * The number of the last delegation that the mount has given up because
+	 * the cluster refused one of its requests.
+	 */
 	uint64_t given_up;
-	/* The highest delegation number that a recall has named. The mount must
-	 * not begin to use a delegation with this or a lower number. */
+	/*
+	 * The highest number of a delegation that the cluster has asked this
+	 * mount to return. The mount must not begin to use a delegation with
+	 * this or a lower number.
+	 */
 	uint64_t returned;
-	/* True if the cluster may have a delegation of this mount on record
-	 * that the mount cannot return now, as when its number is unknown. The
-	 * mount then polls for the recall of that delegation. */
+	/*
+	 * True if the cluster may still record a delegation that this mount
+	 * does not use and cannot return now, for example because the mount
+	 * does not know its number. The mount then polls the node until the
+	 * cluster asks for that delegation back.
+	 */
 	bool has_stray;
 
 	/* Why changes were lost; RFS_ERR_OK if none were. */
@@ -313,9 +357,12 @@ int64_t deleg_core_gather_ns(const struct deleg_core *core);
 /* Is nothing left to send, and nothing in flight? */
 bool deleg_core_is_idle(const struct deleg_core *core);
 
-/* Only for deleg_core_acquire.c and deleg_core_flush.c: schedules the return of
- * a delegation that the mount does not use. If its number is unknown (0), or
- * another return is pending, the mount listens for its recall instead. */
+/*
+ * Only for deleg_core_acquire.c and deleg_core_flush.c: schedules the return of
+ * a delegation that the mount does not use. That is not possible if `number` is
+ * 0 (unknown), or if another return is pending. The mount then waits until the
+ * cluster asks for the delegation back.
+ */
 void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
 
 /* --- a crash (H14) --- */
@@ -325,9 +372,12 @@ void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
  * copies of all later commands. In state NONE it needs no copies. */
 struct deleg_core_return deleg_core_progress(const struct deleg_core *core);
 
-/* Continues a dead process's delegation, only to send its changes and return
- * it. The core takes *outbox, which outbox_restore() has filled. All restored
- * changes together get one change number. */
+/*
+ * Continues the delegation of a mount process that has died, only to send its
+ * changes and then return the delegation. *outbox has those changes, from
+ * outbox_restore(); the core takes ownership of them. They count as a single
+ * change in core->change.
+ */
 void deleg_core_resume(struct deleg_core *core,
 		       struct deleg_core_return progress,
 		       const struct outbox *outbox);
