@@ -18,12 +18,15 @@ struct reserve {
 	uint64_t free_bytes;
 	uint64_t option_bytes; /* storage.reserve, as it applies to this disk */
 	/*
-	 * The reserve in force: option_bytes, or more if the next full snapshot
-	 * of the state needs more room (rule D9).
+	 * The free space that file data must leave on this disk. It is
+	 * option_bytes, or more if the next full snapshot of the state needs
+	 * more room (rule D9).
 	 */
 	uint64_t bytes;
-	/* The part of the reserve that is added because the disk copies on
-	 * write (D25). */
+	/*
+	 * The part of the reserve that is added because the disk has a
+	 * copy-on-write file system (rule D25).
+	 */
 	uint64_t extra_bytes;
 	uint64_t room_bytes; /* free space beyond the reserve */
 };

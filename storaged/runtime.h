@@ -23,7 +23,10 @@
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 
-/* The general time limit of storaged for an attempt at anything. */
+/*
+ * How long storaged waits for one attempt of an operation that has no time
+ * limit of its own.
+ */
 #define STORAGED_PATIENCE_NS (12 * INT64_C(1000000000))
 
 struct runtime {

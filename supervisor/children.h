@@ -18,7 +18,10 @@ void children_look(struct supervisor *supervisor);
  * is left. */
 void children_stop_next(struct supervisor *supervisor);
 
-/* Take the limits for restarts and stops from the configuration in force. */
+/*
+ * Copies the limits for restarting and stopping children from
+ * supervisor->config into supervisor->policy.
+ */
 void children_set_policy(struct supervisor *supervisor);
 
 /*

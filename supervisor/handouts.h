@@ -24,8 +24,10 @@ RFS_MUST_USE enum rfs_err handouts_start(struct supervisor *supervisor,
  */
 void handouts_paths(struct supervisor *supervisor);
 
-/* Sends this node's state to the daemons that report it to other nodes. Errors
- * are logged. */
+/*
+ * Sends the supervisor's status to raftd and storaged, which report it to other
+ * nodes. Errors are logged.
+ */
 void handouts_status(struct supervisor *supervisor);
 
 /* Send the configuration again, to all running children or to one child. */

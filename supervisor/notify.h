@@ -42,8 +42,11 @@ struct notify {
 	char refused[NOTIFY_STATUS_MAX];
 };
 
-/* Returns a non-blocking socket that is bound to `path`, for `user` (may be
- * ""). On failure, logs the reason and returns -1. */
+/*
+ * Returns a non-blocking socket that is bound to `path`. The socket file is
+ * given to `user`, unless that is "". On failure, logs the reason and returns
+ * -1.
+ */
 int notify_listen(const char *path, const char *user);
 
 /*

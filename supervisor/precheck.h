@@ -20,8 +20,12 @@ bool precheck(const struct config *config, bool address_may_come);
 /* A part of precheck(): returns true if data_dir and run_dir can be written. */
 bool precheck_dirs(const struct config *config);
 
-/* Whether raftfs-grpc and raftfs-objectd, if they are on, accept their files.
- * Separate from precheck(), because a node starts without them. */
+/*
+ * Returns true if the optional services raftfs-grpc and raftfs-objectd pass
+ * their own checks of the files that they read. A service that is turned off is
+ * not checked. This is separate from precheck(), because a node can start
+ * without these services.
+ */
 bool precheck_optional(const struct config *config);
 
 #endif

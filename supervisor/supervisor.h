@@ -42,8 +42,9 @@ struct child {
 	/* Why the supervisor aborted or killed the process, or NULL. */
 	const char *signalled_for;
 	/*
-	 * The child sends no heartbeat but is busy, and the supervisor has
-	 * already logged that it waits for it.
+	 * The child's heartbeat is late, but the child is busy and so is not
+	 * killed yet. The flag says that the supervisor has already logged
+	 * this.
 	 */
 	bool is_spared;
 	/* The supervisor last reported this child as failing repeatedly. */
@@ -80,8 +81,9 @@ struct supervisor {
 	/* this node's entry in members.conf, with its address and ports */
 	struct config_node logged;
 	/*
-	 * The last logged warning that raftfs.conf, members.conf and the
-	 * running daemons differ in this node's address or ports.
+	 * The text of the last logged warning about this node's address and
+	 * ports. Such a warning says that raftfs.conf, members.conf and the
+	 * running daemons disagree about them.
 	 */
 	char endpoint_advice[ENDPOINT_ADVICE_BYTES];
 	/*

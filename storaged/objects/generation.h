@@ -60,7 +60,10 @@ struct generation {
 	struct submit_once leader_command;
 	int64_t pinned_raw_ns;
 	enum generation_state state;
-	/* the generation (folder of the bucket) that `state` is about */
+	/*
+	 * The number of the bucket folder (generation) that the cluster used
+	 * when the present step, `state`, began.
+	 */
 	uint64_t generation;
 	uint64_t next_generation;
 
@@ -75,7 +78,10 @@ struct generation {
 	struct catalog_horizon order;
 	struct catalog_checkpoints stored;
 	uint64_t horizon;
-	/* id of the newest checkpoint at the last listing */
+	/*
+	 * The id of the newest checkpoint when the checkpoints in the bucket
+	 * were last listed.
+	 */
 	uint64_t looked_after;
 	/*
 	 * The name of an object in this listing that belongs to no checkpoint
@@ -88,8 +94,11 @@ struct generation {
 	 */
 	char suspect[OBJECT_NAME_BYTES];
 
-	/* When a full bucket last refused a checkpoint, and
-	 * counters->deleted_objects at that time. */
+	/*
+	 * The raw time at which a full bucket last refused a checkpoint, and
+	 * the number of objects that had been deleted by then
+	 * (counters->deleted_objects).
+	 */
 	int64_t full_raw_ns;
 	uint64_t deleted_objects;
 };

@@ -23,8 +23,9 @@ struct object_gc {
 	bool is_scanning;
 	uint64_t scanned_generation;
 	/*
-	 * The running scan serves to empty the bucket folder (generation) that
-	 * this cluster itself writes to.
+	 * True while the catalog of objects is being emptied after `raftfs
+	 * objects off`. The last scan then also deletes the object that
+	 * identifies this cluster's folder (generation) in the bucket.
 	 */
 	bool ends_own;
 	struct submit_once emptying;

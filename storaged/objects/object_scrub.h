@@ -20,8 +20,10 @@ struct object_scrub {
 	bool has_stopped;
 	uint64_t
 		/*
-		 * The log index at which the object store's mode was set
-		 * (catalog.mode_index) when `pass` began, or 0.
+		 * A copy of catalog.mode_index, the log index at which the
+		 * object store's mode was last set. If the two differ, `pass`
+		 * is loaded again from the state. It is 0 on a node that does
+		 * not lead.
 		 */
 		mode_index;
 	/*
@@ -29,7 +31,8 @@ struct object_scrub {
 	 * checked object.
 	 */
 	struct pass pass;
-	uint64_t last_object; /* objects after this id wait for the next pass */
+	/* Objects with a higher id than this are left for the next pass. */
+	uint64_t last_object;
 	struct verifier verifier;
 	struct ev_timer turn;
 	/*
@@ -62,9 +65,9 @@ void object_scrub_tick(struct object_scrub *scrub);
 void object_scrub_hurry(struct object_scrub *scrub);
 
 /*
- * Fills *status with the progress of the check of all objects. The leader
- * reports its running pass. A follower reports the progress that the log last
- * recorded.
+ * Fills *status with the progress of the pass that checks all objects. The
+ * leader reports its running pass. A follower reports the progress that the log
+ * last recorded.
  */
 void object_scrub_status(const struct object_scrub *scrub,
 			 const struct catalog *catalog,

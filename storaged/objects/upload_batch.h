@@ -30,10 +30,12 @@ void upload_batch_add_waiting(struct upload_batch *batch, struct kv *kv,
 			      uint64_t *cursor, uint64_t end);
 
 /*
- * Adds the chunks that are still used from the objects in `set` with ids above
- * *cursor, so that they are uploaded again. *cursor advances, and becomes 0 at
- * the end of the set. Mostly unused (sparse) objects that another cluster wrote
- * are skipped, because they could not be deleted afterwards.
+ * Adds chunks that must be uploaded again. It visits the objects in `set` with
+ * ids above *cursor, and takes those of their chunks that are still used.
+ * *cursor advances, and becomes 0 at the end of the set.
+ *
+ * A mostly unused (sparse) object is skipped if another cluster wrote it,
+ * because this cluster could not delete it afterwards.
  */
 void upload_batch_add_objects(struct upload_batch *batch, struct kv *kv,
 			      enum catalog_set set, uint64_t *cursor);

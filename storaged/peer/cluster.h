@@ -73,8 +73,8 @@ void cluster_set_members(struct cluster *cluster,
 /*
  * Returns the cluster's version, the newest format of log commands that nodes
  * may propose (log/version.h). The result reflects only the entries that this
- * node has applied, so it may be too low. Pass the read barrier before you
- * refuse anything because of a low version.
+ * node has applied, so it may be too low. Before refusing a request because of
+ * a low version, wait until the state is up to date (the read barrier).
  */
 uint32_t cluster_version(const struct cluster *cluster);
 
@@ -118,9 +118,10 @@ uint32_t cluster_connected(const struct cluster *cluster);
  * returns CLOSED or FULL, nothing was sent and the callback is not called. */
 
 /*
- * cluster_forward() has the raftd of `node` append a command to the log, like
- * raftd_link_propose() does locally. `numbered` says that the command has a
- * client's sequence number; the answer OK may then come some milliseconds late.
+ * cluster_forward() asks the raftd of `node` to append a command to the log, as
+ * raftd_link_propose() does locally. Set `numbered` if the command carries a
+ * client's sequence number. For such a command, `node` may delay the answer OK
+ * by some milliseconds.
  */
 typedef void cluster_forwarded(void *ctx, enum rfs_err err, uint64_t index,
 			       uint64_t term);

@@ -60,8 +60,8 @@ const struct member *members_find(const struct members *members, uint32_t id);
 bool members_decide(const struct members *members, uint32_t set);
 
 /*
- * Returns true if new file data counts as safely stored when the members in
- * `set` have a copy. `set` has a bit for each position in the list.
+ * Returns true if copies on the members in `set` are enough for new file data
+ * to count as safely stored. `set` has a bit for each position in the list.
  * common/holders.h has the rule.
  */
 bool members_hold(const struct members *members, uint32_t set);

@@ -17,8 +17,8 @@
 #include "storaged/core/copies/cascade.h"
 
 /*
- * The most bytes of chunks that a node may have sent to one peer without an
- * answer.
+ * The limit for the bytes of chunks that a node has sent to one peer, and that
+ * the peer has not answered yet.
  */
 #define PUT_LANE_OWED_BYTES (UINT64_C(48) << 20)
 
@@ -45,8 +45,8 @@ struct put_chunk {
 	 */
 	bool is_accepted;
 	/*
-	 * Optional: the head of the chunk file, made for this data. It saves
-	 * the receiver the SHA-256.
+	 * Optional: the header of the chunk's file on disk, already computed
+	 * for this data. With it, the receiver need not compute the SHA-256.
 	 */
 	struct bytes head;
 };
@@ -80,9 +80,10 @@ struct put_news {
 	/* This is the last report for the chunk; its struct pass is freed. */
 	bool is_last;
 	/*
-	 * Only for PUT_ARRIVED from the first node of the route, the direct
-	 * peer. It is the number of bytes that this peer has received on the
-	 * connection since put_lane_open() for this chunk.
+	 * The number of bytes that the direct peer has received on this
+	 * connection, of any chunk, since put_lane_open() was called for this
+	 * chunk. The sender measures the link's speed by it. It is set only in
+	 * that peer's PUT_ARRIVED.
 	 */
 	uint64_t carried_bytes;
 };

@@ -13,14 +13,15 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/machine.h"
 
-/* Fills *command from a request of FILE_OP_CHANGE. The command's views point
- * into the request. The caller adds the data of a WRITE or PUT, inline or as
- * chunks. After OK, the command is valid with any content of the request's
- * length.
+/*
+ * Fills *command from a request that changes something (FILE_OP_CHANGE). The
+ * command's byte strings point into the request. The caller adds the data of a
+ * WRITE or PUT, inline or as chunks. After OK, adding that data cannot make the
+ * command invalid, if it has the length that the request states.
  *
  * Returns INVALID for fields that no command has, and FBIG for a WRITE that
  * would end past INODE_SIZE_MAX. Other errors come from command_check(), which
- * here checks all but the content.
+ * here checks all but the data.
  */
 RFS_MUST_USE enum rfs_err
 convert_command(const DistributedFs__FileRequest *request,
@@ -38,9 +39,10 @@ bool convert_has_content(const DistributedFs__FileRequest *request);
 
 /*
  * Returns the command flags that let this change exceed a quota
- * (core/record/overdraft.h). They are for changes that a mount has already
- * confirmed to a program: cached writes, and batches sent after their
- * delegation was broken. Set is_trusted only for root on a node.
+ * (core/record/overdraft.h), or 0. A change may do that if a mount has already
+ * confirmed it to a program. That is true of cached writes, and of batches of
+ * changes that arrive after the cluster has ended their delegation by force.
+ * Set is_trusted only for root on a node.
  */
 uint32_t convert_overdraft_flags(const DistributedFs__FileRequest *request,
 				 const struct command *command,

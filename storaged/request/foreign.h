@@ -21,9 +21,9 @@ struct foreign {
 };
 
 /*
- * Loads from the state the landmarks: selected log entries by which a client of
- * another history is detected. Call it at the start, and after a snapshot has
- * replaced the state.
+ * Loads the landmarks from the state. Landmarks are selected log entries. By
+ * comparing them, the node detects a client that has seen a different log. Call
+ * it at the start, and after a snapshot has replaced the state.
  */
 void foreign_follow_state(struct foreign *foreign);
 

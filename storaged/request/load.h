@@ -33,8 +33,8 @@ void load_count(struct load *load, const struct request *request,
 		const DistributedFs__FileReply *reply);
 
 /*
- * load_take_report() and load_answer() call state_begin_read(), so the caller
- * must have no read of the state open.
+ * load_take_report() and load_answer() begin a read transaction on the state
+ * (state_begin_read()). So the caller must not have one open.
  */
 
 /*

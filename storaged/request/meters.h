@@ -56,9 +56,12 @@ void meter_reply(struct metered *metered,
 		 const DistributedFs__FileReply *reply);
 void meter_end(const struct metered *metered, int64_t raw_ns);
 
-/* Add the node's totals, or its clients, to the message of activity_begin().
- * The message borrows from `meters`. Only root is told the programs and
- * processes of other users. */
+/*
+ * meters_report() adds the node's totals to *activity, a message from
+ * activity_begin(). meters_list() adds the counters of each client. The message
+ * then points into `meters`. Only root is told the programs and processes of
+ * other users.
+ */
 void meters_report(struct meters *meters, DistributedFs__Activity *activity);
 void meters_list(struct meters *meters, uint32_t asker_uid,
 		 DistributedFs__Activity *activity);

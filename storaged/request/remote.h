@@ -49,8 +49,12 @@ struct remote {
 	size_t section;
 };
 
-/* Sets the client's user, label, share and translate(). Also allocates
- * client->remote, which the caller must free(). */
+/*
+ * Makes `client` the remote client that `config` describes. It sets the
+ * client's user, the label of its sessions, its share of the per-user limits,
+ * and the callback that rewrites its replies. It also allocates client->remote,
+ * which the caller must free().
+ */
 void remote_identify(const struct remote_deps *deps, struct client *client,
 		     const struct config_client *config);
 
@@ -75,9 +79,10 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 bool remote_admit(struct request *request);
 
 /*
- * Makes the checks of a request that need the present state. Returns
- * OTHER_CLUSTER if the cluster was rescued, and so got a new identity, since
- * the request came. Apart from that, a local client always gets OK.
+ * Makes those checks of a request that need the present state. Returns
+ * OTHER_CLUSTER if the cluster has got a new identity since the request came,
+ * because an operator rescued it. Apart from that, a local client always gets
+ * OK.
  *
  * Errors for a remote client: BUSY if the exported path now leads to another
  * directory; CLOSED if the client was removed or changed; NO_SESSION; STALE if

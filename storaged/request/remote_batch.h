@@ -25,9 +25,10 @@ struct remote_batch {
 	/* The batch may change extended attributes (COMMAND_HOLD_XATTRS). */
 	bool has_xattrs;
 	/*
-	 * Computes the signature that a node gave the client when it sent this
-	 * chunk ahead of the batch (a deposit). NULL if the delegation allows
-	 * no deposits (no COMMAND_HOLD_STORED).
+	 * A client may send a chunk of file data ahead of its batch (a
+	 * deposit), and gets a signature for it from the node. This callback
+	 * computes that signature, so that it can be checked. It is NULL if the
+	 * delegation allows no deposits (no COMMAND_HOLD_STORED).
 	 */
 	uint64_t (*sign)(const void *ctx, const struct command_piece *piece);
 	const void *sign_ctx;

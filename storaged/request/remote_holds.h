@@ -9,17 +9,18 @@
  *
  *	held -> recalled -> overdue -> ended -> forgotten
  *
- *	recalled   batches are taken; the client gets no other directory
- *	overdue    after RETURN_NS or RETURN_BYTES; only late batches are
- *	           taken, so the hold lapses, or breaks by its silence
- *	ended      for PAUSE_NS the client still gets no directory: the requests
- *	           that waited are repeated in that time
+ *  recalled   The node takes batches, but gives the client no other directory.
+ *  overdue    RETURN_NS has passed since the recall, or the client has sent
+ *             RETURN_BYTES. The node refuses batches until the cluster has
+ *             ended the hold by force, because its holder seems silent.
+ *  ended      For PAUSE_NS, the client still gets no directory. In that time,
+ *             other clients repeat the requests that had to wait.
  *
- * Hosts may take turns with whole jobs. So a hold that has made many changes,
- * and ends within PAUSE_NS of its recall, is forgotten at once, without the
- * pause. A client has at most WAIVERS such exemptions in stock, and gains one
- * in each WAIVER_NS. If another request keeps waiting, the client soon uses
- * them up.
+ * Two hosts may use a directory in turns, each for a whole job, and should not
+ * pause at each turn. So the pause is waived if a hold has made many changes,
+ * and ends within PAUSE_NS of its recall. A client has at most WAIVERS such
+ * waivers in stock, and gains one in each WAIVER_NS. If another request keeps
+ * waiting, the client soon uses them up.
  *
  * Every node counts from its own apply of the recall, so a client gains no time
  * by changing nodes. A client is known by the label of its sessions.
@@ -42,11 +43,14 @@
 #define REMOTE_HOLDS_NUMBERS_MAX 4096u
 #define REMOTE_HOLDS_RETURN_NS	 (30 * NS_PER_SEC)
 /*
- * Replaces REMOTE_HOLDS_RETURN_NS, the time allowed for returning a recalled
- * delegation, if the delegation "guards": other sessions' changes wait for its
- * holder even after it is broken. This limit is shorter because the lookup
- * before such a change is a read, which waits for at most 30 s.
- * DELEGATIONS_SILENCE_NS can still pass after this limit.
+ * The time that a remote client gets for returning a recalled delegation that
+ * "guards". A delegation guards if other sessions' changes wait for its holder
+ * even after the cluster has ended it by force.
+ *
+ * This time is shorter than REMOTE_HOLDS_RETURN_NS. The reason is that a lookup
+ * comes before such a change, and a read waits for at most 30 s. Those 30 s
+ * must also cover DELEGATIONS_SILENCE_NS, after which a silent holder loses the
+ * delegation.
  */
 #define REMOTE_HOLDS_GUARD_RETURN_NS (15 * NS_PER_SEC)
 #define REMOTE_HOLDS_RETURN_BYTES    (UINT64_C(8) << 20)
@@ -92,10 +96,10 @@ RFS_MUST_USE enum rfs_err remote_holds_may_grow(struct remote_holds *holds,
  * Returns OK if this batch of delegated changes may go into the log. Returns
  * HOLD_LOST if the client has not returned its recalled delegation in time.
  *
- * If the disk is full, or a directory has left the client's export, the
- * delegation is recalled. A batch that comes after its delegation was broken (a
- * late batch) is refused in these two cases, with NOSPC and HOLD_LOST
- * respectively.
+ * The function recalls the delegation if the disk is full, or if a directory
+ * has left the client's export. A batch is "late" if the cluster has already
+ * ended its delegation by force. A late batch gets NOSPC if the disk is full,
+ * and HOLD_LOST if a directory has left the export.
  */
 RFS_MUST_USE enum rfs_err
 remote_holds_may_send(struct remote_holds *holds, struct kv *kv,

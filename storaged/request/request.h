@@ -44,8 +44,8 @@ struct client {
 	uint32_t pid;
 	uint32_t peer_uid;
 	/*
-	 * This is an additional connection of a client that is counted by its
-	 * main connection.
+	 * This is an additional connection of a client that also has a main
+	 * connection. It is left out of the node's count of clients.
 	 */
 	bool is_auxiliary;
 	/*
@@ -58,13 +58,15 @@ struct client {
 	void (*translate)(const struct request *request,
 			  DistributedFs__FileReply *reply);
 	/*
-	 * Selected log entries that identify this cluster's history. Each
-	 * answer to the client names the latest of them.
+	 * Selected log entries by which a client can tell this cluster's log
+	 * from a different one. Each answer to the client names the latest of
+	 * them.
 	 */
 	const struct landmarks *landmarks;
 	/*
-	 * Whether the client belongs to this cluster and its history. Once the
-	 * answer is no, it never changes.
+	 * Says whether the client has only ever seen this cluster and its
+	 * present log. A client that has seen another cluster or log is
+	 * refused, and this verdict then never changes.
 	 */
 	enum landmarks_verdict verdict;
 	/* number of requests that wait in foreign.c for `verdict` */
@@ -89,14 +91,16 @@ struct client {
 	bool buffers;
 	/*
 	 * The id of the client's last request with FileRequest.awaits_streams.
-	 * That request says that a program waits for all of the client's writes
-	 * with a lower id.
+	 * By that flag the client says that a program waits for all its earlier
+	 * writes, those with a lower id. The node then stops holding them back
+	 * for a common sync.
 	 */
 	uint64_t awaited_id;
 	bool knows_of_stop;
 	/*
-	 * The client wants a notice when this node keeps requests waiting ("is
-	 * sick"). This field and fails_over are copied from FileRequest.
+	 * The client wants a notice when this node is "sick", that is, when it
+	 * keeps requests waiting for too long. This field and fails_over are
+	 * copied from FileRequest.
 	 */
 	bool hears_sickness;
 	bool fails_over;
@@ -146,11 +150,12 @@ struct client {
 	 */
 	int64_t renewed_raw_ns;
 	/*
-	 * These describe the last roll call of upload_session, a log entry that
-	 * asks a client to report its locks and open files. called_index is
-	 * that entry's index. The other two were noted when this node saw the
-	 * entry: the timestamp of the session's last renewal, and the number of
-	 * TCP segments received from the client.
+	 * A "roll call" is a log entry that asks a session's client to report
+	 * its locks and open files. called_index is the index of the last roll
+	 * call of upload_session. When this node first saw that entry, it noted
+	 * two values: when the session had last been renewed
+	 * (called_contact_ts_ns), and how many TCP segments the client had sent
+	 * (called_segments).
 	 */
 	uint64_t called_index;
 	int64_t called_contact_ts_ns;
@@ -191,9 +196,10 @@ struct request {
 	 * for. */
 	struct command_user who;
 	/*
-	 * Equal to `who`, or the user for whom a mount with root's rights asks.
-	 * It is checked only for access to past states of the tree that are
-	 * private to one user (core/snapshot/past_access.h).
+	 * The user whose right to read private past states of the tree is
+	 * checked (core/snapshot/past_access.h). It is normally equal to `who`.
+	 * If a mount with root's rights asks on behalf of a user, it is that
+	 * user.
 	 */
 	struct command_user reader;
 	uint64_t root; /* for a remote client, the root inode of its export */
@@ -208,8 +214,8 @@ struct request {
 	struct command *command; /* owned; set only for a change */
 	uint32_t tries;
 	/*
-	 * The write's data was already written once without a sync, and the
-	 * later sync failed.
+	 * An earlier attempt wrote this request's data to the nodes without a
+	 * sync. The sync that was to follow has failed.
 	 */
 	bool sync_failed;
 	/*
@@ -270,7 +276,9 @@ void request_fail(struct request *request, enum rfs_err err,
  */
 uint32_t request_entries_max(const DistributedFs__FileRequest *asked);
 
-/* Give up one of client->refs. The last one frees the client. */
+/*
+ * Drops one reference (client->refs). Dropping the last one frees the client.
+ */
 void request_release_client(struct client *client);
 
 /*

@@ -56,7 +56,12 @@ void views_stop(struct views *views);
 /* No request may be under way. Accepts NULL. */
 void views_free(struct views *views);
 
-/* Set status->backup to static memory, if a view is open. */
+/*
+ * Describes a running backup in status->backup, which then points to static
+ * memory. Among the open views that still protect their chunks from deletion,
+ * it reports the one that has been idle longest. Without such a view it does
+ * nothing.
+ */
 void views_report(const struct views *views,
 		  DistributedFs__StorageStatus *status);
 

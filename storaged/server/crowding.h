@@ -33,8 +33,9 @@ void crowding_note_write(const struct crowding_deps *deps,
 			 struct client *client, uint32_t bytes);
 
 /*
- * Answers a client that wants to read from this node if fewer than
- * FileRequest.streams_below heavy readers use the node.
+ * Answers a client that wants to move its heavy reading to this node. The reply
+ * has the number of heavy readers here. If that number is below
+ * FileRequest.streams_below, the client counts as one of them from now on.
  */
 void crowding_answer_claim(struct request *request);
 

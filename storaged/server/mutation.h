@@ -41,9 +41,10 @@ void mutations_free(struct mutations *mutations); /* may be NULL */
 void mutation_start(struct mutations *mutations, struct request *request);
 
 /*
- * Answers a request with FileRequest.awaits_streams. It says that a program now
- * waits for the client's earlier writes, so they must no longer be held back
- * for a group sync.
+ * Answers a request with FileRequest.awaits_streams. The node normally holds
+ * back some writes, in order to sync several together. This request says that a
+ * program now waits for the client's earlier writes, so they are no longer held
+ * back.
  */
 void mutations_await_streams(struct mutations *mutations,
 			     struct request *request);

@@ -51,8 +51,8 @@ struct peer_space {
 		uint64_t unused_bytes;
 		struct holders_space room;
 		/*
-		 * The peer's free space, less a reserve of the same size as
-		 * this node keeps free.
+		 * The peer's free space beyond its reserve. The size of that
+		 * reserve is assumed to equal this node's.
 		 */
 		uint64_t room_bytes;
 		/* size of the peer's disk for chunks; 0 if unknown */
@@ -72,15 +72,19 @@ struct peer_space {
 void peer_space_ask(struct peer_space *space);
 
 /*
- * Returns how many bytes less than this node the best connected majority of
- * nodes can still take. It does not wait, but asks the peers again if their
+ * Compares this node's free space with that of the connected majority that has
+ * the most room. Returns by how many bytes that majority has less room, or 0 if
+ * no majority is connected. It does not wait, but asks the peers again if their
  * reports are old.
  */
 uint64_t peer_space_lack_bytes(struct peer_space *space);
 
-/* Returns true if a majority is connected, but every such majority includes a
- * disk that is full and has less than `bytes` left for metadata. own_is_short
- * says whether this node's disk is like that. */
+/*
+ * Returns true if no majority has room for `bytes` of metadata. A disk is
+ * "short" if it is full and has less than `bytes` left for metadata. The result
+ * is true if a majority is connected, and every connected majority includes a
+ * short disk. own_is_short says whether this node's disk is short.
+ */
 bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 			 bool own_is_short);
 
@@ -136,9 +140,9 @@ void peer_space_stop(struct peer_space *space);
 
 /*
  * Call it once a second, so that this node soon learns when a full peer has
- * room again. is_full says whether this node's disk is full. If this node leads
- * and is full, and a majority without it has room, it transfers the leadership
- * before its log cannot grow any more.
+ * room again. is_full says whether this node's disk is full. A full leader may
+ * soon be unable to append to its log. So it transfers the leadership if the
+ * other nodes form a majority that has room.
  */
 void peer_space_tick(struct peer_space *space, bool is_full, bool leads);
 

@@ -16,9 +16,10 @@ struct quotas_deps {
  * every node of the cluster is known to apply the command. */
 void quotas_set(const struct quotas_deps *deps, struct request *request);
 
-/* Answers OP_QUOTAS from this state. If it returns an error, it has sent no
- * answer. Users other than root are shown their own quota, and those of
- * directories they name.
+/*
+ * Answers OP_QUOTAS from the state `kv`. If it returns an error, it has sent no
+ * answer. A user other than root sees that user's own quota, and the quotas of
+ * the directories that the request names.
  *
  * A remote client is shown the quota of the user who asks, and the quotas
  * inside its export. It is also shown the quota that applies to the export's

@@ -19,8 +19,8 @@ struct read_stream {
 	uint64_t asked_end; /* chunks were requested up to this file offset */
 	uint64_t goal;	    /* chunks should be requested up to this offset */
 	/*
-	 * the counter read_ahead.uses at this stream's last read, to find the
-	 * least recently used slot
+	 * The value of the counter read_ahead.uses at this stream's last read.
+	 * The slot with the lowest value is the least recently used.
 	 */
 	uint64_t used;
 };
@@ -46,8 +46,11 @@ void read_ahead_missed(struct read_ahead *ahead, uint64_t ino, uint64_t offset,
 struct read_stream *read_ahead_follow(struct read_ahead *ahead, uint64_t ino,
 				      uint64_t offset, uint64_t end);
 
-/* Requests the stream's chunks up to stream->goal. `ino` is the file's number
- * in `kv`, which must show the file at least up to that offset. */
+/*
+ * Requests the stream's chunks up to the file offset stream->goal. `ino` is the
+ * file's inode number in `kv`. `kv` must have the file's extents at least up to
+ * that offset.
+ */
 void read_ahead_fetch(struct read_ahead *ahead, struct read_stream *stream,
 		      struct kv *kv, uint64_t ino);
 

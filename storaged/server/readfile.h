@@ -46,9 +46,11 @@ struct readfile_loan {
 	uint64_t end;
 	/* the offset in the chunk that matches `start` */
 	uint32_t chunk_offset;
-	/* The holes in that range, each as an offset from `start` and a length.
-	 * The chunk holds only the bytes between the holes, without gaps, as
-	 * compaction leaves them. */
+	/*
+	 * The holes in that range, each as an offset from `start` and a length.
+	 * The holes take no space in the chunk: compaction has stored the bytes
+	 * between them one after the other.
+	 */
 	uint32_t holes[2 * READFILE_HOLES_MAX];
 	uint32_t hole_count;
 };

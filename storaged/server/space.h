@@ -27,9 +27,10 @@ struct space_deps {
 };
 
 /*
- * Returns how much file data this node can take until it counts as full, and
- * the size of its disk for chunks. Data that is kept only for past states
- * counts as free, unless the administrator has set how long they are kept.
+ * Returns the size of this node's disk for chunks, and how much more file data
+ * the node can take before it counts as full. By default, the cluster drops
+ * past states of the tree when it needs room, so their data counts as free. If
+ * the administrator has set how long they are kept, their data counts as used.
  *
  * With the object store on, all file data counts as used, and a PiB counts as
  * free while the object store takes data. That does not apply to a node of
@@ -51,18 +52,18 @@ uint64_t space_chunk_disk_bytes(const struct space_deps *deps);
 bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 
 /*
- * Returns the bytes on `disk` that only the default window needs. That is the
- * history of past states which a cluster keeps until the administrator sets
- * another. Small chunks that came in the log count for the first disk of
- * data_dir.
+ * Returns the bytes on `disk` that only past states of the tree need. It counts
+ * them only under the "default window", the history that a cluster keeps until
+ * the administrator chooses a period. Small chunks that came in log entries are
+ * counted on the first disk of data_dir.
  */
 uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
 			    const struct disks_entry *disk);
 
 /*
- * Returns how many bytes can be written before the first data node that is not
- * yet full becomes full. The figure ignores the object store, and the space
- * that dropping past states (the default window) would free.
+ * Returns how many bytes can be written before one more data node becomes full.
+ * The figure ignores the object store. It also ignores the space that the
+ * cluster could free by dropping past states of the tree.
  */
 uint64_t space_least_room_bytes(const struct space_deps *deps);
 
@@ -83,8 +84,8 @@ RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
 bool space_admits_logged(const struct space_deps *deps);
 
 /*
- * Returns true if so little room is left that changes which a mount has
- * accepted but not sent may have to wait for room (rule H18).
+ * Returns true if the cluster is nearly full. Changes that a mount has
+ * accepted, but not sent yet, may then have to wait for room (rule H18).
  */
 bool space_is_scarce(const struct space_deps *deps);
 

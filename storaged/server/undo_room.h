@@ -37,22 +37,34 @@ struct undo_room {
 	int64_t refusing_raw_ns; /* a writer has recently found no room */
 	/* writers must not send their chunks to the nodes */
 	int64_t pausing_raw_ns;
-	int64_t freeing_raw_ns;	 /* enough space is being freed */
-	/* Space is already being freed, so no further undo point is removed. */
+	/* Until then, enough space is being freed. */
+	int64_t freeing_raw_ns;
+	/*
+	 * Until then, no further undo point (a state saved before a snapshot
+	 * restore) is removed while enough space is being freed.
+	 */
 	int64_t sparing_raw_ns;
 	int64_t hoping_raw_ns; /* writers wait for room instead of failing */
-	/* hoping_raw_ns is moved later whenever space is being freed. */
+	/*
+	 * Until then, hoping_raw_ns is moved later whenever space is being
+	 * freed. This limits how long writers wait in all.
+	 */
 	int64_t extending_raw_ns;
-	/* Removing an undo point may still free space. */
+	/* Until then, removing an undo point may still free space. */
 	int64_t points_raw_ns;
-	/* All past states of the default history window were just dropped. */
+	/*
+	 * By default, the cluster keeps a history of past states. This time is
+	 * set when all of that history is dropped. Until then, the history is
+	 * not emptied again.
+	 */
 	int64_t emptied_raw_ns;
 };
 
 /*
  * Call it when a change has failed for lack of disk space. Returns true if room
- * may be freed by dropping old states of the tree: undo points, or the default
- * history window. The writer must then try again. `command` may be NULL.
+ * may be freed by dropping old states of the tree. These are the states saved
+ * before a snapshot restore (undo points), and the history that the cluster
+ * keeps by default. The writer must then try again. `command` may be NULL.
  */
 bool undo_room_make(struct undo_room *room, const struct command *command);
 

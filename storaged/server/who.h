@@ -31,10 +31,11 @@ void who_name_session(struct kv *kv, const struct members *members,
 		      uint64_t session, char text[WHO_TEXT_BYTES]);
 
 /*
- * Writes into `text` the names of the mounts that may have changes which this
- * state lacks, because the cluster broke their directory delegations (rule
- * H23). The text is empty if there is no such mount. The names are also logged,
- * with the subject `what`. `known` is the session of one such mount, or 0.
+ * Writes into `text` the names of the mounts that may still have unsent changes
+ * after the cluster has ended their directory delegations by force (rule H23).
+ * The state `kv` lacks those changes. The text is empty if there is no such
+ * mount. The names are also logged, with the subject `what`. `known` is the
+ * session of one such mount, or 0.
  */
 void who_name_unsent(struct kv *kv, const struct members *members,
 		     uint64_t known, const char *what,

@@ -32,16 +32,17 @@ struct window_room {
 	bool is_thinning;
 	bool is_submitting;
 	/*
-	 * The submitted command drops past states that thinning_command() has
-	 * chosen.
+	 * The log command that is being submitted drops particular past states,
+	 * which the search in `thinning` has chosen.
 	 */
 	bool has_chosen;
 	struct thinning thinning;
 	/* time spent so far on the present search for past states to drop */
 	int64_t busy_ns;
 	/*
-	 * The applied log index when the last search for past states to drop
-	 * found only states that are worth keeping (THINNING_SPARED).
+	 * The applied log index at which the last search ended because all
+	 * remaining past states were worth keeping (THINNING_SPARED). The
+	 * search is not repeated at the same index.
 	 */
 	uint64_t spared_index;
 	struct ev_timer next_slice;
@@ -53,7 +54,10 @@ struct window_room {
 	int64_t giving_raw_ns;
 	/* much space of dropped past states is being freed */
 	int64_t freeing_raw_ns;
-	/* No new search begins for past states that are not worth keeping. */
+	/*
+	 * The search for past states that are not worth keeping rests. The last
+	 * one found no more of them.
+	 */
 	int64_t resting_raw_ns;
 };
 
@@ -73,15 +77,18 @@ void window_room_stop(struct window_room *room);
 bool window_room_delays_data(struct window_room *room);
 
 /*
- * Returns the most bytes that dropping all past states of the default window
- * may free, or 0 if that is too little for a writer to wait for.
+ * Returns an upper limit for the space that dropping all past states of the
+ * tree would free. Returns 0 if that space is too small for a writer to wait
+ * for. Also returns 0 if the administrator has set how long past states are
+ * kept.
  */
 uint64_t window_room_hope_bytes(const struct space_deps *space, struct kv *kv);
 
 /*
- * Returns how many bytes of file data the default window of past states may
- * keep, by the peers' last reports of their disk sizes. Returns 0 if that is
- * unknown.
+ * Returns how many bytes of file data the cluster may keep for past states of
+ * the tree, as long as the administrator has not set how long they are kept.
+ * The limit follows from the disk sizes that the peers last reported. Returns 0
+ * if it is unknown.
  */
 uint64_t window_room_limit_bytes(const struct space_deps *space);
 

@@ -41,10 +41,10 @@ bool write_groups_is_stream(const struct write_groups *groups,
 			    const struct request *request);
 
 /*
- * Adds the write to those that wait for a group sync, and sets
- * request->streamed; it does neither if the node stops. The caller then sends
- * the data to the nodes without a sync (data/upload.h). Afterwards it calls
- * write_groups_staged() or write_groups_leave().
+ * Adds the write to those that wait to be synced together, and sets
+ * request->streamed. If the node is stopping, the function does nothing. The
+ * caller then sends the data to the nodes without a sync (data/upload.h).
+ * Afterwards it calls write_groups_staged() or write_groups_leave().
  */
 void write_groups_add(struct write_groups *groups, struct request *request);
 /*

@@ -22,9 +22,9 @@ struct leadertime_errors {
 	/* the most that cluster time differs from this node's system clock */
 	int64_t system_ns;
 	/*
-	 * Equal to reference_ns if a clock confirms that cluster time is wrong.
-	 * Otherwise 0, because a large reference_ns may only mean that a node
-	 * answered slowly.
+	 * Equal to reference_ns if a clock's reading proves that cluster time
+	 * is wrong, and otherwise 0. A large reference_ns alone is no proof,
+	 * because a slow answer of a node also makes it large.
 	 */
 	int64_t wrong_ns;
 };
@@ -46,9 +46,12 @@ struct leadertime_deps {
 struct leadertime *leadertime_new(const struct leadertime_deps *deps);
 void leadertime_free(struct leadertime *time); /* may be NULL */
 
-/* Returns true if the leader is being asked; resume() is then called within a
- * second. Returns false if leadertime_errors() cannot be improved by
- * waiting. */
+/*
+ * Lets `request` wait for the leader's report on the error of cluster time.
+ * Returns true if the leader is being asked; resume() is then called within a
+ * second. Returns false if waiting would not improve the result of
+ * leadertime_errors().
+ */
 bool leadertime_await(struct leadertime *time, struct request *request,
 		      void (*resume)(struct request *request));
 

@@ -28,8 +28,9 @@
 /* A zeroed struct means that no session was heard yet. */
 struct pacer {
 	/*
-	 * The "pacer": a session with the shortest timeout (life_ns). Its
-	 * renewals get the short wait.
+	 * The "pacer", a session whose renewals wait only PACER_SHORT_NS for
+	 * those of other sessions. It is a session with the shortest timeout,
+	 * and life_ns is that timeout.
 	 */
 	uint64_t session;
 	int64_t life_ns;

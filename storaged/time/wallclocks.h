@@ -47,9 +47,9 @@ void wallclocks_tick(struct wallclocks *clocks);
 
 /*
  * Call it when the log entry at `index` has changed the offset (shift) from the
- * internal time to file time. Also call it when the entry has begun a clock
- * epoch, in which another node's clock defines the internal time. `clocks` may
- * be NULL.
+ * cluster's internal time to the time that users see. Also call it when the
+ * entry has begun a new clock epoch, which means that a new leader's clock
+ * defines the internal time. `clocks` may be NULL.
  */
 void wallclocks_shifted(struct wallclocks *clocks, uint64_t index);
 
@@ -62,8 +62,8 @@ struct interval wallclocks_reference(const struct runtime *rt);
 
 /*
  * Carries out `raftfs clock set`, on any node: steps the time that users see by
- * by_ns. The step is relative to the time that the nodes' clocks show in the
- * clock epoch `epoch`. After OK, done() is called. Errors: STALE if this node's
+ * by_ns. `epoch` identifies the leader's time scale against which the caller
+ * has computed by_ns. After OK, done() is called. Errors: STALE if this node's
  * clock is in another epoch; EXIST if the node has UTC from a reference clock;
  * RANGE if wallsteer_set() refuses the step.
  */

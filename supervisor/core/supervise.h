@@ -122,8 +122,8 @@ struct supervise {
 	/* time of the latest heartbeat or supervise_look() */
 	int64_t looked_ns;
 	/*
-	 * The child's processor time when supervise_look() first found its
-	 * present heartbeat late; -1 before that.
+	 * The processor time that the child had used when supervise_look() was
+	 * first called after the child's last heartbeat; -1 before that call.
 	 */
 	int64_t silent_cpu_ns;
 	enum supervise_silence silence;
@@ -172,8 +172,9 @@ void supervise_note_failure(struct supervise *child, int64_t mono_ns);
 /*
  * Returns the number of recent failures if the child is unstable (fails
  * repeatedly), and 0 otherwise. A child is stable again after
- * SUPERVISE_EV_RESUME, or after a time without failures. That time is as long
- * as its series of failures lasted, and at least restarts_window_ns.
+ * SUPERVISE_EV_RESUME, or after a quiet period without failures. The quiet
+ * period must last as long as the series of failures did, and at least
+ * restarts_window_ns.
  */
 uint32_t supervise_unstable(const struct supervise *child, int64_t mono_ns);
 

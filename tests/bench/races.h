@@ -62,9 +62,9 @@ static inline void stay_on(int processor)
 }
 
 /*
- * Uses up inode numbers, so that the next file begins a new block of them. A
- * mount leases inodes in such blocks, and no lease of the new block has been
- * recalled yet.
+ * Uses up inode numbers, so that the next file's number lies in a new block of
+ * numbers. A mount gets the right to cache inodes (a lease) for a whole block
+ * at once. So recalls of earlier files' leases do not affect the next file.
  */
 static inline void begin_block(const char *node, int dir)
 {
@@ -84,9 +84,10 @@ static inline void begin_block(const char *node, int dir)
 }
 
 /*
- * Waits until the kernel has cached the attributes of `path` below each of
- * `fds`, by calling stat repeatedly. With 100 or more descriptors, about nine
- * in ten are enough. Exits after WARM_MAX_NS.
+ * Waits until the kernel has cached the attributes of `path`, relative to each
+ * directory in `fds`. It calls stat repeatedly to achieve that. With 100 or
+ * more descriptors, it returns when about nine in ten are cached. It exits the
+ * program after WARM_MAX_NS.
  */
 static inline void await_lent(const int *fds, int count, const char *path)
 {

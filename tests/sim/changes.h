@@ -49,9 +49,9 @@ uint32_t changes_machine(struct world *world);
 bool changes_is_healthy(const struct world *world);
 
 /*
- * Returns the membership that is in force for a log of `node` whose last entry
- * is `last`; NULL means an empty log. The result has no members for a machine
- * that was added later and has not learnt a membership yet.
+ * Returns the membership that is in force in a log of `node`. `last` is the
+ * last entry of that log, or NULL if the log is empty. The result has no
+ * members if the machine was added later and has not learnt a membership yet.
  */
 struct raft_membership changes_by(const struct world *world,
 				  const struct node *node,
@@ -72,8 +72,11 @@ bool changes_takes_part(const struct world *world, const struct node *node);
 bool changes_is_quorum(const struct raft_membership *membership,
 		       uint32_t nodes);
 
-/* Returns true if a quorum remains without these nodes, both now and after the
- * changes that are under way. */
+/*
+ * Returns true if the cluster would still have a quorum without `nodes`, a mask
+ * with a bit for each node's index. That must hold both now and after the
+ * membership changes that are under way.
+ */
 bool changes_can_spare(const struct world *world, uint32_t nodes);
 /* Returns a bit for each node that is lost, or whose disk is lost or
  * damaged. */

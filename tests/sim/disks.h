@@ -27,8 +27,10 @@ struct disk {
 	uint64_t supported_term;
 	struct raft_floor floor;
 	struct raft_snapshot_meta snapshot;
-	/* True if the snapshot has a membership. That of a node that joins may
-	 * have none. */
+	/*
+	 * True if the snapshot records the cluster's membership. On a node that
+	 * is joining, the snapshot may lack it.
+	 */
 	bool snapshot_knows;
 	struct factlog log;	 /* the durable log */
 	/* What a start would read from the page cache. Used while raftd is

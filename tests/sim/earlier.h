@@ -26,10 +26,10 @@ static inline void earlier_receive(struct raft_message *m)
 {
 	if (m->type == RAFT_MSG_VOTE)
 		/*
-		 * That release votes without waiting for the end of the lease
-		 * that it has helped to renew (G10). The present core does so
-		 * too if the candidate knows about such renewals, so pretend
-		 * that it does.
+		 * The earlier release votes at once, even while a lease runs
+		 * that it has helped to renew (G10). The present core votes at
+		 * once only if the request has `promises` set, which says that
+		 * the candidate knows about renewals. So set that flag.
 		 */
 		m->vote.promises = true;
 	else

@@ -28,9 +28,10 @@ struct fact {
 	uint32_t bytes;
 	const struct fact *previous; /* NULL for the entry at index 1 */
 	/*
-	 * The newest entry of three kinds, up to and including this entry; NULL
-	 * if there is none. The kinds are a membership, a change of the lease
-	 * duration, and a term's first entry.
+	 * Each of these three points to the newest entry of one kind in the log
+	 * up to and including this entry, or is NULL. `config` is a membership,
+	 * `lease` a change of the lease duration, and `first` the first entry
+	 * of a term.
 	 */
 	const struct fact *config;
 	const struct fact *lease;

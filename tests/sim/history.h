@@ -26,8 +26,9 @@ struct history;
 struct history_op {
 	uint32_t key;
 	/*
-	 * The greatest log position that any finished operation on this key had
-	 * written or read when this operation began; 0 if there was none.
+	 * A lower limit for the log position that this operation may write or
+	 * read. It is the greatest position among the operations on this key
+	 * that had finished when this one began, or 0 if there were none.
 	 */
 	uint64_t floor;
 };

@@ -93,8 +93,9 @@ struct raft_host {
 	struct factlog log; /* what the core holds in memory */
 	uint64_t commit_index;
 	/*
-	 * The log index up to which storaged was last sent entries, even
-	 * uncommitted ones (view.early_index), and the term at that time.
+	 * raftd also sends storaged entries that are not committed yet.
+	 * early_told is the index of the last such entry that it has sent
+	 * (view.early_index), and early_term is the term at that time.
 	 */
 	uint64_t early_told, early_term;
 	int64_t deadline_raw_ns;
@@ -124,8 +125,9 @@ struct raft_host {
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
 	uint64_t won_term; /* the last term in which it led */
 	/*
-	 * The end of the lease that this leader had asked for, and the end that
-	 * a quorum had confirmed, before the current step.
+	 * Two ends of this leader's lease, as they were before the current
+	 * step: the end that the leader had asked its followers for, and the
+	 * end that a quorum had confirmed.
 	 */
 	int64_t renewal_asked_raw_ns, renewal_until_raw_ns;
 	/* The first term in which the node knew a leader; 0 before that. */
@@ -166,8 +168,9 @@ struct clock_host {
 };
 
 /*
- * `memo` stands for the file in which raftd saves its own interval for the
- * cluster's time. The other fields are what timeline.c records for its checks.
+ * `memo` stands for the file in which raftd saves its lower and upper limit for
+ * the cluster's time. The other fields are what timeline.c records for its
+ * checks.
  */
 struct time_host {
 	struct raft_memo memo;
@@ -179,8 +182,8 @@ struct time_host {
 	 */
 	uint64_t newest_epoch;
 	/*
-	 * An epoch whose time the node knew before a restart, and does not know
-	 * now; or 0.
+	 * An epoch whose time the node knew before its last restart, but no
+	 * longer knows; 0 if there is none.
 	 */
 	uint64_t lost_epoch;
 	/*
@@ -188,8 +191,11 @@ struct time_host {
 	 * time, or 0.
 	 */
 	uint64_t question;
-	/* When the node asked `question`, and when it asked the last question
-	 * that a leader answered. */
+	/*
+	 * The node asks leaders for their time. `asked` describes the moment at
+	 * which it sent `question`. `timed` describes the moment at which it
+	 * sent the last question that a leader has answered.
+	 */
 	struct time_asked {
 		int64_t at_ns;
 		uint32_t disruptions;
@@ -198,10 +204,11 @@ struct time_host {
 	uint64_t timed_epoch;
 	int64_t timed_ns; /* how long the answer to `timed` took */
 	/*
-	 * These cover the votes for this node since that answer. The first is
-	 * the most that a voter's upper limit for the time was above every
-	 * leader's true time. The second is the longest time that a voter's
-	 * answer took.
+	 * Each vote carries the voter's lower and upper limit for the cluster's
+	 * time. The next three fields cover the votes that this node has
+	 * received since the answer to `timed`. voter_lead_ns is the largest
+	 * amount by which an upper limit was ahead of the true time of all
+	 * leaders. vote_ns is the longest time that a voter's answer took.
 	 */
 	int64_t voter_lead_ns;
 	int64_t vote_ns;
@@ -273,8 +280,8 @@ struct node {
 	 */
 	bool is_earlier;
 	/*
-	 * The true time until which the leader's lease lasts that this node's
-	 * previous raftd has helped to renew.
+	 * The node's previous raftd may have helped to renew a leader's lease.
+	 * This is the true time at which that lease ends.
 	 */
 	int64_t promised_until_ns;
 	bool clockless;		    /* its timesyncd never starts */

@@ -16,8 +16,8 @@
 void pages_boot(struct node *node);
 
 /*
- * The first gives a starting raftd a new page. The second invalidates that
- * page, as the supervisor does after raftd has died.
+ * pages_start_raftd() gives a starting raftd a new shared page. pages_revoke()
+ * invalidates that page, as the supervisor does after raftd has died.
  */
 void pages_start_raftd(struct node *node);
 void pages_revoke(struct node *node);

@@ -69,8 +69,8 @@ uint32_t registers_encode(const struct register_op *op,
 bool registers_decode(struct bytes image, struct register_write *write);
 
 /*
- * Returns the number that identifies a file's state, if the entry at this index
- * has left the file with this size.
+ * Returns a number that identifies one state of a file. It combines `index`,
+ * the log index of the last write, with the file's size after that write.
  */
 uint64_t registers_state(uint64_t index, uint64_t size_bytes);
 
@@ -78,8 +78,9 @@ uint64_t registers_state(uint64_t index, uint64_t size_bytes);
 struct register_answer registers_result(const struct machine_result *result);
 
 /*
- * The first describes what a read depends on, to check it against entries that
- * are not applied yet. The second answers the read from kv.
+ * registers_query() describes which data a read depends on, so that the read
+ * can be checked against entries that are not applied yet. registers_read()
+ * answers the read from kv.
  */
 struct conflicts_query registers_query(const struct register_op *op);
 struct register_answer registers_read(struct kv *kv,

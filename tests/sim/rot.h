@@ -38,8 +38,9 @@ void rot_flushed(struct world *world, struct node *node);
 void rot_open(struct world *world, struct node *node);
 
 /*
- * Call it when raftd's hard state has become durable. If that state no longer
- * records lost entries (a floor), the log counts as repaired.
+ * Call it when raftd's hard state has become durable. After damage, the hard
+ * state records where the log had ended (the floor). If it has no floor any
+ * more, the log counts as repaired.
  */
 void rot_mended(struct world *world, struct node *node);
 

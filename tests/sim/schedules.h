@@ -1,22 +1,24 @@
-/* Scripted sequences of faults, for cases that random faults would take years
- * to find. A phase ends when its event has happened, or after a time limit.
+/*
+ * Scripted sequences of faults, for cases that random faults would take years
+ * to find. A phase of a script ends when its event has happened, or after a
+ * time limit. There are two scripts.
  *
- * figure-8   the paper's figure 8, again and again, in a cluster that sends one
- *	      entry at a time: a leader A is cut off with entries nobody has; B
- *	      is elected and cut off before anybody hears its first entry; A
- *	      returns, its old entries reach a majority; A is cut off at once,
- *	      and B returns. A leader that commits by counting entries of older
- *	      terms has lost them now.
+ * `figure-8` repeats figure 8 of the Raft paper, in a cluster that sends one
+ * entry at a time. Leader A is cut off with entries that nobody else has. B is
+ * elected, and is cut off before anybody gets its first entry. A returns, and
+ * its old entries reach a majority. A is cut off at once, and B returns. If A
+ * has committed those entries of an older term by counting their copies,
+ * committed entries are now lost. The phases:
  *
- *	      calm -> a cut -> b wins, all cut -> a with a majority
- *	      -> a commits: the others with b -> calm
+ *  calm -> A is cut off -> B wins, all are cut off -> A has a majority
+ *  -> A commits, the others join B -> calm
  *
- * forget     two halves that do not hear each other, one node that sees both
- *	      and gives its vote to one. It dies at once, and comes back before
- *	      the other half asks it for a vote in the same term. A vote that
- *	      was not durable is given twice.
+ * `forget` splits the cluster into two halves that do not hear each other. One
+ * node hears both, and votes for a candidate of one half. That node dies at
+ * once, and is back before the other half asks for its vote in the same term.
+ * If its vote was not durable, it votes twice. The phases:
  *
- *	      calm -> split, leader dies -> vote given, voter dies -> calm
+ *  calm -> split, leader dies -> vote given, voter dies -> calm
  */
 #ifndef RAFTFS_TESTS_SIM_SCHEDULES_H
 #define RAFTFS_TESTS_SIM_SCHEDULES_H

@@ -27,9 +27,9 @@
 void timeline_init(struct world *world);
 
 /*
- * raftd saves its own interval for the cluster's time in a file. Call the first
- * when raftd starts; it gives raftd that interval. Call the second after each
- * Raft step; it updates the file.
+ * raftd saves its lower and upper limit for the cluster's time in a file. Call
+ * timeline_start() when raftd starts; it gives raftd the saved limits. Call
+ * timeline_step() after each Raft step; it updates the file.
  */
 void timeline_start(struct node *node, struct raft_restart *restart);
 void timeline_step(struct world *world, struct node *node);

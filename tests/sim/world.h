@@ -11,16 +11,27 @@
  *	                \-- pages --/          |
  *	            clock host (timesyncd)    disks
  *
- * Files: world (queue, story), clocks, network, disks, facts (entries and
- * what was committed), coverage (which rules were exercised), node (processes,
- * crash, restart), raft_host, clock_host, pages, storage + replica (a thin host
- * around storaged/core), registers (its commands and queries),
- * changes (members come and go), founders (that lose their disk),
- * clients, history (linearizability), checks and timeline (invariants),
- * record (trace for
- * tests/sim/replay), narrate (messages in the story), faults, cuts, rot, schedules
- * (what goes wrong), run (one seed), batch (a set of them), main. In daemon/,
- * the real storaged takes the place of storage.c.
+ * The files, and what they simulate or check:
+ *
+ *  world                          the event queue, and the run's log
+ *  clocks, network, disks         the hardware
+ *  facts                          all log entries, and which are committed
+ *  coverage                       which rules were exercised
+ *  node                           processes, their crashes and restarts
+ *  raft_host, clock_host          raftd and timesyncd
+ *  pages                          their shared memory
+ *  storage, replica               a simple storaged around storaged/core
+ *  registers                      its commands and queries
+ *  changes                        members that come and go
+ *  founders                       first members that lose their disk
+ *  clients, history               clients, and the check of linearizability
+ *  checks, timeline               invariants
+ *  record                         the trace for tests/sim/replay
+ *  narrate                        Raft messages in the run's log
+ *  faults, cuts, rot, schedules   what goes wrong
+ *  run, batch, main               one seed, a set of seeds, the program
+ *
+ * In daemon/, the real storaged takes the place of storage.c.
  */
 #ifndef RAFTFS_TESTS_SIM_WORLD_H
 #define RAFTFS_TESTS_SIM_WORLD_H
@@ -232,8 +243,11 @@ struct world_profile {
 	/* True if all nodes' clocks are 10 % fast, and all clients' 10 %
 	 * slow. */
 	bool worst_clocks;
-	/* The lease duration in the configuration files, and the longest that
-	 * they ever had. */
+	/*
+	 * lease_ns is the lease duration in the nodes' configuration files.
+	 * lease_longest_ns is the longest duration that any of these files ever
+	 * had.
+	 */
 	int64_t lease_ns;
 	int64_t lease_longest_ns;
 	int64_t election_min_ns, election_max_ns, heartbeat_ns;

@@ -2,18 +2,21 @@
  * into their caches, and compares them with the cluster's log. It checks these
  * invariants:
  *
- *	exactly-once	no write is committed twice. Only a write at an offset
- *			may be repeated after an unknown outcome (Q8, P7)
- *	write-order	no write overtakes one that conflicts with it (Q3)
- *	silent-loss	a write leaves the cache committed or reported (Q8, P7)
- *	needless-loss	each reported loss has a cause (Q8, Q9)
- *	needless-stop	a refusal would not stop a mount with -o commit (F50)
- *	missed-stop	each other loss would (F50)
- *	needless-doubt	no time-out, crash or expired session leaves an outcome
- *			unknown (F34, P7)
- *	fenced		a write under a lock stays in its session (Q9)
- *	overtaken	no write enters a new session if another client has
- *			changed its file since the mount's last contact (Q9)
+ *  exactly-once    No write is committed twice. Only a write at an offset may
+ *                  be repeated after an unknown outcome (Q8, P7).
+ *  write-order     No write overtakes one that conflicts with it (Q3).
+ *  silent-loss     A write that leaves the cache is committed, or is reported
+ *                  as lost (Q8, P7).
+ *  needless-loss   Each reported loss has a cause (Q8, Q9).
+ *  needless-stop   A write that the cluster refuses would not make a mount
+ *                  with -o commit fail all further calls (F50).
+ *  missed-stop     Each other loss would make such a mount fail (F50).
+ *  needless-doubt  No time-out, crash or expired session leaves an outcome
+ *                  unknown (F34, P7).
+ *  fenced          A write under a lock is committed only in that lock's
+ *                  session (Q9).
+ *  overtaken       No write enters a new session if another client has changed
+ *                  its file since the mount's last contact (Q9).
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_HISTORY_H
 #define RAFTFS_TESTS_SIM_CLIENT_CACHE_HISTORY_H
@@ -47,9 +50,9 @@ struct cache_write {
 	/* log index of the write's command; 0 until it is committed */
 	uint64_t committed_index;
 	/*
-	 * A session of the mount in which the write must not be committed, nor
-	 * in any later one, because another client has changed the file. 0 if
-	 * there is no such limit.
+	 * The first session of the mount in which this write must no longer be
+	 * committed; later sessions are barred too. It is set if another client
+	 * had changed the file before that session began. Otherwise it is 0.
 	 */
 	uint64_t barred_session;
 	/*
@@ -85,9 +88,9 @@ void cache_history_accepted(struct cache_history *history,
 			    struct cache_write *write);
 
 /*
- * Shows the history the library call that carries this write. Call it whenever
- * the write's command is sent, or a probe that asks whether it took effect.
- * Call it again when the call is DONE.
+ * Lets the checker inspect the library call that carries this write. Call it
+ * whenever the mount sends the write's command, or a probe that asks whether
+ * the command took effect. Call it again when the call is DONE.
  */
 void cache_history_watch(struct cache_history *history,
 			 struct cache_write *write, const struct call *call);
@@ -106,8 +109,9 @@ void cache_history_opened(struct cache_history *history, uint32_t mount,
 
 /*
  * Records that the write has left the mount's cache. If `err` is not OK, the
- * mount reports the write as lost. stops_mount says whether that loss would
- * make a mount with -o commit fail all further calls.
+ * mount reports the write as lost. A mount that delays its changes (option -o
+ * commit) fails all further calls after some kinds of loss. stops_mount says
+ * whether this loss is of such a kind.
  */
 void cache_history_ended(struct cache_history *history,
 			 struct cache_write *write, enum rfs_err err,

@@ -42,9 +42,10 @@ struct cache_truth_file {
 	struct cache_cell {
 		uint32_t written;
 		/*
-		 * Writes to a cell are numbered. This is the highest number
-		 * that a read has shown since the cluster last ended the file's
-		 * delegation by force.
+		 * The highest write number that a read has shown for this cell;
+		 * the writes to a cell are numbered in order. Only reads count
+		 * that came after the cluster last ended the file's delegation
+		 * by force.
 		 */
 		uint32_t shown;
 		uint32_t durable;

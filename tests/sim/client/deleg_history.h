@@ -127,9 +127,12 @@ struct deleg_change {
 	 * data.
 	 */
 	uint64_t offset;
-	/* Another client's change that was acknowledged while this one was
-	 * unsent. Cached data counts as unsent if it lies at or beyond
-	 * known_bytes, the file's size in the cluster at that time. */
+	/*
+	 * `rival` is a change by another client that was acknowledged while
+	 * this change was still unsent; NULL if there is none. known_bytes is
+	 * the size that the file had in the cluster at that time. A cached
+	 * append was still unsent if its offset is at or beyond that size.
+	 */
 	const struct deleg_change *rival;
 	uint64_t known_bytes;
 	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
@@ -161,8 +164,8 @@ struct deleg_stop {
 	struct deleg_stop *prev, *next;
 	const char *client;
 	/*
-	 * A time of the history's clock at which the cluster had not yet broken
-	 * the delegation.
+	 * A value of deleg_history_now() from before the cluster ended the
+	 * mount's delegation by force.
 	 */
 	uint64_t since;
 	uint64_t when;
@@ -217,15 +220,16 @@ void deleg_history_took(struct deleg_history *history, uint64_t hold,
 			uint64_t dir);
 
 /*
- * Returns true if the delegation `hold` included a directory that `change`
- * touches, from before the change began.
+ * Returns true if `change` touches a directory that was added to the delegation
+ * `hold` before the change began.
  */
 bool deleg_history_meets(const struct deleg_history *history, uint64_t hold,
 			 const struct deleg_change *change);
 
 /*
- * Records that `rival`, a change of another client, was acknowledged while a
- * delegation's changes from `first` on had not reached the cluster.
+ * Records that `rival`, a change of another client, was acknowledged before
+ * some delegated changes had reached the cluster. These are the change `first`,
+ * and all later changes of the same delegation.
  */
 void deleg_history_overtaken(struct deleg_history *history,
 			     struct deleg_part first,

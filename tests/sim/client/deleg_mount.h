@@ -1,33 +1,38 @@
-/* A simulated mount with -o commit. It drives client/mount/core/deleg_core.h
- * and recall.h as client/mount/delegation does, on a simulated libraftfs. Where
- * the mount blocks a thread, these functions take a callback.
+/*
+ * A simulated mount with -o commit. Such a mount gets a "delegation", the
+ * exclusive right to some directories. It changes its own copy of them, and
+ * sends the changes later in batches. A batch is "late" if the cluster has
+ * already ended its delegation by force.
  *
- * When its core has lost a change, the mount stops: it sends no more batches,
- * and every call and every reply is EIO (F50). One append at a time may wait in
- * the cache of an open file, as in client/mount/file.
+ * This code drives client/mount/core/deleg_core.h and recall.h as
+ * client/mount/delegation does, on a simulated libraftfs. Where the real mount
+ * blocks a thread, these functions take a callback.
  *
- * The mount checks each answer that comes from its copy of the delegated tree:
- *	stale-holder	no node has applied the delegation's end (H8)
- *	one-holder	no other mount would answer for that inode now (H1)
- * and each end of a delegation:
- *	same-result	the cluster refuses no delegated change, and the copy
- *			misses no change that the cluster makes (H2)
- *	early-loss	no delegation is lost during its lease (H8)
- * and each batch:
- *	deposit	it names only chunks that have a receipt (H17)
- * and each stop:
- *	live-loss	the lost delegation did not guard, or its session has
- *			ended (H20)
- * and each late batch:
- *	late-times	after any outage, a remote client's parts may have any
- *			time since the delegation began, and none much older
- *			(X8)
- * and each refusal of cached data:
- *	needless-stop	it stops only its file (F50)
- * and each restart:
- *	saved-outbox	the saved copies give the same parts again (H14)
- * and each recall that is pending:
- *	hold-left	the mount listens for it, or is returning the delegation
+ * When a change is lost, the mount stops: it sends no more batches, and every
+ * call and every reply is EIO (F50). One append at a time may wait in the
+ * cache of an open file, as in client/mount/file. The invariants:
+ *
+ *  stale-holder    The mount answers from its copy only while no node has
+ *                  applied the delegation's end (H8).
+ *  one-holder      No other mount would answer for the same inode at that
+ *                  moment (H1).
+ *  same-result     The cluster refuses no delegated change. The mount's copy
+ *                  misses no change that the cluster makes (H2).
+ *  early-loss      No delegation is lost during its lease (H8).
+ *  deposit         A batch names only chunks for which the mount has a node's
+ *                  receipt (H17).
+ *  live-loss       A delegation that "guards" makes other sessions' changes
+ *                  wait for its late batches. The mount stops only if the lost
+ *                  delegation did not guard, or its session has ended (H20).
+ *  late-times      After any outage, the changes in a remote client's late
+ *                  batch may have any time since the delegation began. A much
+ *                  older time is not allowed (X8).
+ *  needless-stop   If the cluster refuses cached data, only that file fails,
+ *                  and not the whole mount (F50).
+ *  saved-outbox    After a restart, the saved copies of the unsent changes
+ *                  give the same changes again (H14).
+ *  hold-left       If the cluster wants a delegation back, the mount listens
+ *                  for that request, or is returning the delegation.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_MOUNT_H
@@ -78,8 +83,10 @@ struct deleg_op {
 	struct deleg_core_read read;
 	struct deleg_core_acquire acquire;
 	/*
-	 * The position of a queued delegated change. `call` is sent only after
-	 * that change is committed or has failed.
+	 * The operation may have to wait for an earlier change that the mount
+	 * has queued under its delegation. This is that change's position in
+	 * the queue. `call` is sent only after that change is committed or has
+	 * failed.
 	 */
 	uint64_t barrier;
 	/*
@@ -104,8 +111,8 @@ struct deleg_group {
 	/* number of present delegations that have filler changes */
 	uint32_t filled_count;
 	/*
-	 * The history's time at which the last delegation with filler changes
-	 * ended.
+	 * The value of deleg_history_now() when a delegation with such filler
+	 * changes last ended.
 	 */
 	uint64_t filled_until;
 	struct deleg_mount *mounts; /* all living mounts */
@@ -134,9 +141,9 @@ struct deleg_mount {
 	 */
 	struct deleg_copy *copies;
 	/*
-	 * The id of the mount's latest delegation that can "lapse", according
-	 * to a node's state: the mount may still send its changes after the
-	 * cluster has broken it.
+	 * The id of the mount's latest delegation that can "lapse", as a node's
+	 * state shows it. If the cluster ends such a delegation by force, it
+	 * still accepts the mount's unsent changes afterwards.
 	 */
 	uint64_t lapsing_hold;
 	/*
@@ -146,9 +153,9 @@ struct deleg_mount {
 	 */
 	struct deleg_guard guarding;
 	/*
-	 * The mount asks for delegations that guard (see `guarding`). False
-	 * imitates mounts that do not: those with -o exclusive, and earlier
-	 * releases.
+	 * True if the mount asks for delegations that guard (see `guarding`).
+	 * False imitates a mount that owns its directory alone (option -o
+	 * exclusive), or a mount of an earlier release.
 	 */
 	bool asks_for_guards;
 	/*
@@ -177,16 +184,17 @@ struct deleg_mount {
 		bool is_sent;
 	} cached;
 	/*
-	 * The id of the last delegation whose cached file data is exempt from
-	 * rule H13. That rule says that unsent changes never take effect after
-	 * another client's change in the same directory. The exemption applies
-	 * if the delegation ended within its lease, a batch arrived after it
-	 * was broken, or the mount crashed.
+	 * Rule H13 says that unsent changes never take effect after another
+	 * client's change in the same directory. This is the id of the last
+	 * delegation whose cached file data is not checked against that rule. A
+	 * delegation is exempt in three cases: it ended within its lease, a
+	 * batch arrived after the cluster had ended it by force, or the mount
+	 * crashed.
 	 */
 	uint64_t released_hold;
 	/*
-	 * The history's time at which the mount last answered a call locally,
-	 * from its copy of the delegated directories.
+	 * The value of deleg_history_now() when the mount last answered a call
+	 * locally, from its copy of the delegated directories.
 	 */
 	uint64_t answered;
 	bool has_filled;
@@ -198,8 +206,9 @@ struct deleg_mount {
 };
 
 /*
- * Creates a simulated mount. commit_ns is the value of its option -o commit;
- * with 0, the mount takes no delegation.
+ * Creates a simulated mount. commit_ns is the value of its option -o commit,
+ * the time for which it may keep changes before it sends them. With 0, the
+ * mount takes no delegation.
  */
 struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 				    struct library *library, int64_t commit_ns);
@@ -209,8 +218,11 @@ void deleg_mount_kill(struct deleg_mount *mount);
  * Returns false if there is no such node. */
 bool deleg_begin_read(struct world *world, uint32_t *node, struct kv *kv);
 
-/* Returns true if kv still has a name that a mount has removed under a valid
- * delegation. kv is from deleg_begin_read(). */
+/*
+ * Returns true if a mount has removed this name locally, under a valid
+ * delegation, and the cluster's state `kv` still has the name. `kv` is from
+ * deleg_begin_read().
+ */
 bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 			   uint64_t dir, const char *name);
 

@@ -57,8 +57,9 @@ struct lease_kernel {
 };
 
 /*
- * The first returns the mount's inode number for the test directory with index
- * `dir`. The second converts a mount's inode number to the cluster's.
+ * lease_kernel_dir() returns the mount's inode number for the test directory
+ * with index `dir`. lease_kernel_true_ino() converts an inode number of the
+ * mount to the cluster's.
  */
 uint64_t lease_kernel_dir(const struct lease_kernel *kernel, uint32_t dir);
 uint64_t lease_kernel_true_ino(const struct lease_kernel *kernel, uint64_t ino);

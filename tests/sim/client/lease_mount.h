@@ -83,8 +83,9 @@ struct lease_mount {
 	uint64_t deleg_core_session;
 
 	/*
-	 * GETATTR requests of directories whose reply is held back until the
-	 * kernel has dropped the directory's outdated names.
+	 * GETATTR requests for directories that wait for their reply. The mount
+	 * holds such a reply back until the kernel has dropped the directory's
+	 * outdated names from its cache.
 	 */
 	struct lease_request *waiters;
 	uint64_t gate_timer;

@@ -46,7 +46,10 @@ struct library_options {
 	 * the user has too many changes in flight.
 	 */
 	double busy_chance;
-	/* The chance that a write is sent again to a node without space. */
+	/*
+	 * The chance that a repeated write fails with NOSPC, as on a full node,
+	 * although its first attempt may have succeeded.
+	 */
 	double full_chance;
 	/* The chance that the connection breaks after a request or an answer.
 	 */
@@ -57,8 +60,9 @@ struct library_options {
 	 */
 	bool keeps_session;
 	/*
-	 * The state by which this client owns the root directory exclusively,
-	 * as with -o exclusive (F39); may be NULL.
+	 * Set it if the client owns the root directory alone, as with the mount
+	 * option -o exclusive (F39). It holds the state of that ownership. May
+	 * be NULL.
 	 */
 	struct ownership *ownership;
 	/*
@@ -102,8 +106,9 @@ struct library {
 
 	struct failover failover;
 	/*
-	 * For each node, the connection on which the search for another node
-	 * asks whether that node is healthy.
+	 * When its node fails, the library searches for another one. This is,
+	 * for each node, the connection on which it asks whether that node is
+	 * healthy.
 	 */
 	struct port_conn *asked[SIM_NODES_MAX];
 	/* a bit for each node that has answered that it is healthy */
@@ -179,9 +184,10 @@ void library_probe(struct library *library, struct saved_call *saved,
 		   void (*done)(void *ctx), void *ctx);
 
 /*
- * Repeats a call right after a crash, by library_run(). But if call->saved
- * shows that the change may have happened already, the call ends without a
- * reply.
+ * Repeats a call right after a crash of the mount. It first finds out whether
+ * the change in call->saved has happened. If the change surely has not, the
+ * call runs as with library_run(). Otherwise the call ends without a reply,
+ * with OK or UNKNOWN.
  */
 void library_repeat(struct call *call,
 		    void (*done)(void *ctx, struct call *call), void *ctx);

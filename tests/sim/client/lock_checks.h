@@ -129,8 +129,9 @@ void lock_checks_survived(const struct lock_checks *checks,
 
 /*
  * Call it when the mount has asked to get this file's locks back in a new
- * session. has_stray_heir is true if a crashed process of the mount has asked
- * for them before, in another session.
+ * session. Checks that a refusal has a cause. One such cause is has_stray_heir:
+ * an earlier process of the mount had already asked for the locks in another
+ * session, and then crashed.
  */
 void lock_checks_reclaimed(struct lock_checks *checks,
 			   const struct library *library, uint32_t file,

@@ -39,8 +39,9 @@ struct lock_program {
 	uint32_t steps_left;
 	struct lock wanted;
 	/*
-	 * The version of another program's conflicting locks when this
-	 * program's F_GETLK began (lock_checks_in_way()); 0 if there were none.
+	 * The result of lock_checks_in_way() when this program's F_GETLK began.
+	 * It identifies the conflicting locks that another program held then,
+	 * and is 0 if there were none.
 	 */
 	uint64_t in_way;
 	/*

@@ -72,8 +72,8 @@ struct hierarchy {
 		uint64_t number;
 		uint32_t carrier;
 		/*
-		 * The epoch's time minus the oscillator of `carrier`, the node
-		 * that defines that time.
+		 * The constant that is added to the oscillator of the node
+		 * `carrier` to give the cluster's time in this epoch.
 		 */
 		int64_t offset_ns;
 	} epochs[HIERARCHY_EPOCHS_MAX];

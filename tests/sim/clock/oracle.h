@@ -29,14 +29,19 @@ struct oracle {
 	struct site *site;
 	char failure[200]; /* the first failure; empty if there is none */
 
-	/* The date that the test declares right, minus UTC. */
+	/*
+	 * The test declares which date is right. This is that date's offset
+	 * from UTC.
+	 */
 	int64_t right_ns;
-	/* True if most nodes have the right date, or boot with it early enough
-	 * for the cluster to wait for them. */
+	/*
+	 * True if most nodes have the right date. A node that is down counts
+	 * too if it boots with that date while the cluster still waits for it.
+	 */
 	bool most_are_right;
 	/*
-	 * True while a new cluster has nothing that tells it the date. The
-	 * dates of its files then do not raise past_ns.
+	 * True while a new cluster has no source for the date, and so guesses
+	 * it. The dates of its files then do not count for past_ns.
 	 */
 	bool is_guessing;
 	/*
@@ -45,8 +50,9 @@ struct oracle {
 	 */
 	int64_t past_ns;
 	/*
-	 * Two earlier values of past_ns, sampled some seconds apart, and the
-	 * UTC at which the newer sample was taken.
+	 * Hosts learn of a step forward a little late, so the checks use older
+	 * values of past_ns. lagging_ns has two such values, taken some seconds
+	 * apart. lagged_ns is the UTC at which the newer one was taken.
 	 */
 	int64_t lagging_ns[2], lagged_ns;
 	int64_t file_ns; /* the date of the newest file */
@@ -54,9 +60,10 @@ struct oracle {
 	uint32_t serving_count; /* nodes that give NTP clients a time */
 	int64_t served_ns;	/* UTC when a node last served NTP */
 	/*
-	 * The error (clock minus UTC) of the follower, the host that is no
-	 * node. It is taken when a node last served NTP, or after the
-	 * follower's last boot or setting of its clock.
+	 * The offset from UTC of the follower's clock; the follower is the host
+	 * that is no node. The offset must stay near this value while no node
+	 * serves NTP. The value is updated while a node serves NTP, and when
+	 * the follower boots or its clock is set.
 	 */
 	int64_t follower_off_ns;
 	struct oracle_host {

@@ -30,8 +30,9 @@ struct scenario {
 	 * one. */
 	double down_delay_us, down_jitter_us;
 	/*
-	 * The time from an answer's departure timestamp (T3) to its true
-	 * departure, which a follow-up packet reports.
+	 * A server writes the departure timestamp (T3) into its answer this
+	 * long before the answer really leaves. A follow-up packet reports the
+	 * true departure time.
 	 */
 	double seal_us;
 	double loss;
@@ -68,8 +69,8 @@ struct scenario {
 	uint32_t burst;
 	uint32_t max_rate_ppm;
 	/*
-	 * The assumed limit for changes of a clock's rate; 0 means
-	 * max_rate_ppm.
+	 * By how much a clock's rate is assumed to differ from its measured
+	 * mean, at most. 0 means max_rate_ppm.
 	 */
 	uint32_t growth_ppm;
 	/* True to inject the random clock faults of storm.h. */

@@ -32,9 +32,10 @@ struct pending {
 	uint64_t number; /* 0 if no request is under way */
 	int64_t t1_ns;
 	/*
-	 * The number of the last answered request; `last` is that exchange,
-	 * with the answer's true departure time. `answered` is 0 once the clock
-	 * core has been told of that time.
+	 * `answered` is the number of the last answered request, and `last` is
+	 * that exchange, with the time at which the answer really left the
+	 * peer. `answered` becomes 0 when the clock core has been told that
+	 * time.
 	 */
 	uint64_t answered;
 	struct timesync_exchange last;
@@ -59,8 +60,11 @@ struct node {
 	uint32_t peers[TIMESYNC_PEERS_MAX];
 	uint32_t peer_count;
 	struct pending pending[TIMESYNC_PEERS_MAX];
-	/* For each peer, the fastest exchange since that peer was last told of
-	 * one. Its field `peer` is 0 if there is none. */
+	/*
+	 * For each peer, this node's fastest exchange with it that the peer has
+	 * not been told of yet. The next reply to that peer reports the
+	 * exchange. Its field `peer` is 0 if there is none.
+	 */
 	struct timesync_exchange asked[TIMESYNC_PEERS_MAX];
 	/*
 	 * Added to the core's count of clock jumps (disruptions), so that the
@@ -71,8 +75,8 @@ struct node {
 	struct carrier carrier;
 	bool lies;
 	/*
-	 * True if a lying node tells nodes with an odd index the opposite
-	 * error.
+	 * True if a node that lies about the time reverses the sign of its
+	 * error for nodes with an odd index.
 	 */
 	bool two_faced;
 	bool cut;

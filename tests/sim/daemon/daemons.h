@@ -58,8 +58,9 @@ struct daemon {
 	/* A bit for each role (enum role) that the node was ever given. */
 	uint32_t had_roles;
 	/*
-	 * Before a witness drops chunks, it asks the data nodes to verify their
-	 * copies (N3). This is this storaged's last such request, or NULL.
+	 * A witness is a node that keeps only the file data that a data node
+	 * lacks. Before it drops chunks, it asks the data nodes to verify their
+	 * copies (N3). This is the last such request of this storaged, or NULL.
 	 */
 	const struct read_back *question;
 };
@@ -73,9 +74,11 @@ struct daemons {
 	struct phases *phases;
 	/* all simulated client processes, including dead ones */
 	struct port *ports;
-	/* The only node whose storaged may lose data. If it is NULL, Raft logs
-	 * may lose data instead. Both together would be damage on a
-	 * majority. */
+	/*
+	 * The only node whose storaged may lose data. If it is NULL, no
+	 * storaged loses data, but Raft logs may. A seed never has both kinds
+	 * of loss, because together they could damage a majority.
+	 */
 	struct node *unlucky;
 	/* Until then, chunks may be damaged on their way between nodes. */
 	int64_t garbling_until_ns;

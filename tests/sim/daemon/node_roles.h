@@ -65,9 +65,9 @@ bool node_roles_prepare(struct node *node, struct raft_configure *change,
 
 /*
  * Call it in raftd's periodic check. Returns RAFT_UNFIT_WITNESS if the node
- * should not lead because it is a witness, otherwise 0. On a leader, it also
- * ends a witness's exemption from keeping copies (its excuse) once that is
- * needless.
+ * should not lead because it is a witness, otherwise 0. A witness may be
+ * "excused" from keeping copies of file data. On a leader, this function also
+ * ends an excuse that is no longer needed.
  */
 uint32_t node_roles_look(struct node *node);
 

@@ -31,8 +31,8 @@ struct bytes objectstore_find(const char *name);
 bool objectstore_is_sound(const char *name);
 
 /*
- * Returns true if the object store's quota has refused the upload of a
- * checkpoint that began after this one.
+ * Returns true if the object store, being at its quota, has refused the upload
+ * of a checkpoint with an id above checkpoint_id.
  */
 bool objectstore_refused_after(uint64_t checkpoint_id);
 

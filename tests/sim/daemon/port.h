@@ -226,8 +226,9 @@ void port_node_on_apply(struct world *world,
 uint64_t port_node_checkpoint(struct world *world, uint32_t node);
 /*
  * Normally a node deletes a freed chunk only after a checkpoint. While a full
- * disk blocks checkpoints, it may delete without one (D17). Returns the log
- * index up to which this exception has applied on the node.
+ * disk blocks checkpoints, it may delete without one (D17). Returns the node's
+ * applied log index at the last such time. Chunks that were freed up to that
+ * index may be gone without a checkpoint.
  */
 uint64_t port_node_blocked_index(const struct world *world, uint32_t node);
 
@@ -261,9 +262,9 @@ bool port_node_find_record(struct world *world, uint32_t node, uint64_t id,
 
 /*
  * Returns the true time at which the node last lost its disk or had a chunk
- * damaged, or 0 if that never happened. In each seed only one node suffers
- * that, at any time. Any node may also hold a wrong copy of a chunk that was
- * damaged in the network.
+ * damaged, or 0 if that never happened. In each seed these faults strike only
+ * one node, but they may come at any time. Any node may also hold a wrong copy
+ * of a chunk that was damaged in the network.
  */
 int64_t port_node_damaged_ns(const struct world *world, uint32_t node);
 

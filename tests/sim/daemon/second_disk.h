@@ -35,8 +35,8 @@ struct second_disk {
 	int64_t begun_ns;
 	int64_t opened_ns; /* when storaged last started with the disk */
 	/*
-	 * When one of the node's two disks was put back to content from before
-	 * opened_ns; 0 if that has not happened.
+	 * The time at which one of the node's two disks was restored from a
+	 * copy older than opened_ns; 0 if that has not happened.
 	 */
 	int64_t went_back_ns;
 	/* true if storaged has used the disk since its last start */

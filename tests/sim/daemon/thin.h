@@ -4,16 +4,21 @@
  * that a MiB takes longer than any time limit. That node uploads a MiB, and
  * then fetches one that it has missed. The invariants:
  *
- *	thin-upload   the upload succeeds at the first attempt (E15)
- *	thin-command  a command beside it does not wait for its chunks (E16)
- *	thin-waste    the fetches keep 0.8 of the bytes that they cause (E15)
- *	thin-peer     the others write and fetch without waiting for it (E15)
+ *  thin-upload     The upload succeeds at the first attempt (E15).
+ *  thin-command    Another command does not wait for the upload's chunks
+ *                  (E16).
+ *  thin-waste      At least 0.8 of the bytes that the fetches cause to be sent
+ *                  are used (E15).
+ *  thin-peer       The other nodes write and fetch without waiting for the
+ *                  slow node (E15).
  *
- * Then the link is well again, and that node is the first peer of a cascade.
+ * Then the link is fast again. An upload travels along a chain of nodes, each
+ * of which passes it on (a cascade). The formerly slow node is the first peer
+ * in that chain.
  *
- *	cascade-once    all nodes get an upload, and none sends it twice (F44)
- *	cascade-around  an upload succeeds though that node is paused, or is
- *	                full and garbles what it passes on (F43, F44)
+ *  cascade-once    All nodes get an upload, and none sends it twice (F44).
+ *  cascade-around  An upload succeeds although that node is paused, or is full
+ *                  and damages what it passes on (F43, F44).
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_THIN_H
 #define RAFTFS_TESTS_SIM_DAEMON_THIN_H

@@ -109,9 +109,10 @@ bool volume_damage_chunk(struct volume *volume, struct world *world);
  */
 
 /*
- * Opens the volume's chunks; storaged must not have them open. As at a start,
- * chunks that are still in pre-created, unnamed files ("blanks") are synced and
- * get their names. Returns NULL if the disk is empty.
+ * Opens the volume's chunks; storaged must not have them open. Some chunks may
+ * still lie in files that were created in advance and have no name yet
+ * ("blanks"). These files are synced and named, as when storaged starts.
+ * Returns NULL if the disk is empty.
  */
 struct chunks *volume_open_chunks(struct volume *volume);
 

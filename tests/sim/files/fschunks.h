@@ -56,13 +56,14 @@ struct fschunk {
 	uint32_t listers;
 	uint32_t decayed; /* Nodes whose copy fsdecay.h has ever damaged. */
 	/*
-	 * The set of voters in which the chunk was found on a majority; 0 until
-	 * that is checked.
+	 * The voters of the membership under which a majority was found to have
+	 * the chunk; 0 until that is checked.
 	 */
 	uint32_t voters;
 	/*
-	 * Witnesses that counted towards the chunk's majority without keeping a
-	 * copy, at the entry named_index.
+	 * Witnesses that counted towards the chunk's majority although they
+	 * kept no copy. They were exempt from keeping copies when the log first
+	 * referred to the chunk (named_index).
 	 */
 	uint32_t excused;
 	/* Witnesses that have asked whether they may drop the chunk. */
@@ -134,17 +135,17 @@ uint32_t fschunks_sound_blocks(struct fschunks *chunks,
 
 /*
  * Returns true if a read of this file may fail. That is so if the file has ever
- * used a chunk that is lost, or one whose recorded hash was still wrong after
- * the entry `index`.
+ * used a chunk that is lost. It is also so if the state still had a wrong hash
+ * for one of the file's chunks after the log entry `index`.
  */
 bool fschunks_may_fail(const struct fschunks *chunks, uint64_t ino,
 		       uint64_t index);
 
 /*
  * Returns true if the last inspection found a copy of each chunk in use on each
- * data node. With is_due, a missing copy is a violation. The copy must be valid
- * only in the scenario `copies`, where the scrub runs often enough to find all
- * damage (E1).
+ * data node. With is_due, a missing copy is a violation. In most scenarios a
+ * damaged copy counts too. In the scenario `copies` it does not, because there
+ * the scrub runs often enough to find all damage (E1).
  */
 bool fschunks_are_everywhere(struct fschunks *chunks, bool is_due);
 

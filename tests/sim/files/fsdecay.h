@@ -25,8 +25,9 @@ struct fsdecay *fsdecay_new(struct world *world, struct fsorder *order);
 bool fsdecay_is_busy(const struct fsdecay *decay);
 
 /*
- * Marks these nodes (1 << index) as about to leave the cluster. Their copies
- * then do not count when a fault must leave each block undamaged somewhere.
+ * Marks these nodes (1 << index) as about to leave the cluster. Most faults
+ * must leave each block of a chunk undamaged on some node. The copies on the
+ * marked nodes do not count for that.
  */
 void fsdecay_set_leaving(struct fsdecay *decay, uint32_t nodes);
 

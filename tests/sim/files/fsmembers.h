@@ -32,8 +32,8 @@ void fsmembers_switch_off(struct node *node);
 void fsmembers_switch_on(struct node *node);
 
 /*
- * The first asks the storaged of `judge` whether `leaver` can be removed
- * without losing data, and the second returns its verdict
+ * fsmembers_ask_judge() asks the storaged of `judge` whether `leaver` can be
+ * removed without losing data. fsmembers_verdict() returns the answer
  * (storaged/copies/removal.h). That storaged must be running.
  */
 void fsmembers_ask_judge(const struct node *judge, const struct node *leaver,

@@ -47,7 +47,10 @@ enum fs_kind {
 	 * the time between two states]
 	 */
 	FS_SET_WINDOW,
-	/* As above, for the setting that applies by default. [length offset] */
+	/*
+	 * Like FS_SET_WINDOW, but sets the default, which applies until an
+	 * administrator sets a value. [length offset]
+	 */
 	FS_DEFAULT_WINDOW,
 	/*
 	 * The following operations only read. Their ino may name an inode in a

@@ -44,8 +44,9 @@ struct entry {
 	 */
 	uint32_t voters, before;
 	/*
-	 * For KIND_SETTING, which changes the lease duration: the longest
-	 * duration of earlier entries whose leases may still run.
+	 * Only for KIND_SETTING, an entry that changes the lease duration.
+	 * Earlier entries may have leases that still run. This is the longest
+	 * duration among those leases.
 	 */
 	int64_t past_ns;
 	/* D, the lease duration that the log sets up to and including this
@@ -72,8 +73,12 @@ struct term {
 	 * wait for the leases of earlier leaders (G2).
 	 */
 	bool settled;
-	/* The term whose lease this leader did not wait for, or 0. No term in
-	 * between may have a leader. */
+	/*
+	 * A new leader normally waits until the previous leader's lease has
+	 * ended. If this leader skipped that wait, this is the term of that
+	 * lease; otherwise 0. No term between that term and this one may have a
+	 * leader.
+	 */
 	uint64_t skipped_from;
 	/*
 	 * The index of the last entry in the leader's log when it was elected.
@@ -121,8 +126,9 @@ struct operation {
 	uint64_t id;
 	uint32_t key;
 	/*
-	 * The greatest log position that any finished operation on this key had
-	 * written or read when this operation began.
+	 * A lower limit for the log position that this operation may write or
+	 * read. It is the greatest position among the operations on this key
+	 * that had finished when this one began.
 	 */
 	uint64_t floor;
 };

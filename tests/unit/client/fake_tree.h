@@ -78,8 +78,9 @@ struct tree {
 	 */
 	_Atomic bool cannot_deposit;
 	/*
-	 * This many further writes that refer to data sent ahead fail with
-	 * NOT_STORED.
+	 * The number of coming writes that fail with NOT_STORED, as if the
+	 * server had lost their data. It applies only to writes whose data was
+	 * sent ahead.
 	 */
 	_Atomic int forget_stored;
 };

@@ -115,12 +115,18 @@ void cluster_disk(struct cluster *cluster, uint32_t node, int64_t sync_ns);
  */
 void cluster_wrong_clock(struct cluster *cluster, uint32_t node,
 			 int64_t wrong_ns);
-/* Reports why the node is unfit to lead, as RAFT_UNFIT_* flags. */
+/*
+ * Tells the node's Raft core why the node is unfit to lead. `unfit` has
+ * RAFT_UNFIT_* flags.
+ */
 void cluster_host(struct cluster *cluster, uint32_t node, uint32_t unfit);
 void cluster_transfer(struct cluster *cluster, uint32_t node, uint32_t to);
 void cluster_force_transfer(struct cluster *cluster, uint32_t node,
 			    uint32_t to);
-/* The node's operator has given up the other nodes (RAFT_EV_RESCUE). */
+/*
+ * Simulates an operator who rescues the cluster on this node, by declaring all
+ * other nodes lost (RAFT_EV_RESCUE).
+ */
 void cluster_rescue(struct cluster *cluster, uint32_t node);
 void cluster_filling(struct cluster *cluster, uint32_t node, bool filling);
 void cluster_snapshot(struct cluster *cluster, uint32_t node);

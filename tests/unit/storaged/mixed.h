@@ -83,8 +83,9 @@ bool mixed_next_inode(struct mixed *m, struct inode *inode);
 uint64_t mixed_past(struct mixed *m, uint64_t ino);
 
 /*
- * Returns an otherwise empty command with the op and the flags that this op
- * number in the log stands for.
+ * `number` is the op number that a command has in the log. Returns a command
+ * with the op and the flags that this number stands for, and with no other
+ * field set.
  */
 struct command mixed_command(uint8_t number);
 
