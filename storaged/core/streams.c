@@ -20,8 +20,9 @@
 #define SAMPLE_MAX_BYTES (64 * MIB)
 #define SAMPLE_PAUSE_NS	 NS_PER_SEC
 /*
- * A writing client is moved from the leader to a follower only if the log's
- * traffic is at least this many thousandths of the client's traffic.
+ * A client that writes to the leader is moved to a follower only if it competes
+ * with the Raft log for the leader's link. The leader's log traffic must be at
+ * least this many thousandths of the client's traffic.
  */
 #define LOG_PERMILLE 5
 

@@ -36,11 +36,14 @@ struct stream {
 	int64_t since_ns;
 	int64_t until_ns;
 	int64_t read_ns;
-	/* The earliest time to count the older streams again. */
+	/* older_count is not computed again before this time. */
 	int64_t count_ns;
 	uint32_t older_count;
-	/* The present sample of the client's large writes: the node's totals at
-	 * its start, the bytes since then, and the time of the last write. */
+	/*
+	 * These measure the client's present series of large writes. They hold
+	 * the node's totals at the start of the series, the bytes written since
+	 * then, and the time of the last write.
+	 */
 	struct streams_totals before;
 	uint64_t written_bytes;
 	int64_t written_ns;

@@ -69,26 +69,31 @@ uint64_t backfill_walked_count(const struct backfill *backfill);
 void backfill_walk(struct backfill *backfill);
 
 /*
- * Call it when this node's database was replaced. The chunks in `changed` are
- * not trusted to be on this disk until the next walk has checked them.
+ * Call it when this node's database was replaced. The chunks in `changed` do
+ * not count as being on this disk until the next walk over the chunk ids has
+ * checked them.
  */
 void backfill_restart(struct backfill *backfill,
 		      const struct id_spans *changed);
 
 /*
- * Returns true if this disk has all data that still exists anywhere, according
- * to a complete walk since the start or the last backfill_restart(). A chunk
- * counts as lost when enough nodes were asked and none has it. raftd promotes a
- * learner (LocalFilling) only if this is true, and if no member can have a
- * chunk that is on this node's list of bad chunks.
+ * Returns true if this disk has all chunks that it needs, except lost ones. A
+ * chunk is lost if enough nodes were asked and none has it. The result is false
+ * until a walk over the chunk ids has finished since the start or the last
+ * backfill_restart().
+ *
+ * raftd promotes a learner to voter only if this is true (LocalFilling). In
+ * addition, no member may have a chunk that is on this node's list of bad
+ * chunks.
  */
 bool backfill_is_whole(const struct backfill *backfill);
 
 /*
- * Used while data is brought back from the object store (mode RETURNING, set at
- * the log index mode_index). Returns the number of the last walk if that walk
- * found every chunk on this disk, and 0 otherwise. The walk must have begun in
- * that mode, with no eviction under way.
+ * Used while the object store is being turned off, and nodes fetch their data
+ * back from it. That is the mode RETURNING, which was set at the log index
+ * mode_index. Returns the serial number of the last walk over the chunk ids if
+ * it found every chunk on this disk, and 0 otherwise. The walk must have begun
+ * in that mode, while no local copies were being evicted.
  */
 uint64_t backfill_found_all(const struct backfill *backfill,
 			    uint64_t mode_index);
@@ -98,10 +103,10 @@ uint64_t backfill_found_all(const struct backfill *backfill,
 void backfill_wake(struct backfill *backfill);
 
 /*
- * Stops waiting for chunks that should arrive by themselves: adds them to the
- * list of bad chunks, and tries to fetch that whole list again.
- * backfill_is_working() is true until each chunk was tried, and the results are
- * durable.
+ * Normally the chunks of new log entries get some time to arrive from their
+ * writer. This call ends that wait. It adds those chunks to the list of bad
+ * chunks, and tries to fetch that whole list again. backfill_is_working() is
+ * true until each chunk was tried, and the results are durable.
  */
 void backfill_settle(struct backfill *backfill);
 bool backfill_is_working(const struct backfill *backfill);
@@ -114,13 +119,18 @@ void backfill_peer_came(struct backfill *backfill);
  * yet. */
 uint64_t backfill_missing(const struct backfill *backfill);
 
-/* Adds to *ids the chunks that entries have named, and that may not have
- * arrived yet. If backfill_is_whole() is true, the node lacks no other chunks,
- * except those of the bad-chunk list. */
+/*
+ * Adds to *ids the chunks that recent log entries use, and that may not have
+ * arrived from their writer yet. If backfill_is_whole() is true, the node lacks
+ * no other chunks, except those on the list of bad chunks.
+ */
 void backfill_awaited(const struct backfill *backfill, struct id_spans *ids);
 
-/* Returns true if no more chunks are missing than the last walk has found to be
- * lost on all nodes. */
+/*
+ * Returns true if only chunks that no node has seem to be missing here. It
+ * compares the number of missing chunks with the number that the last walk over
+ * the chunk ids found lost on all nodes.
+ */
 bool backfill_lacks_only_lost(const struct backfill *backfill);
 
 /* Returns false if there is no sign that a chunk is missing. */

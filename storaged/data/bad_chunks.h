@@ -22,8 +22,9 @@
 /* A zeroed struct is an empty list. */
 struct bad_chunks {
 	/*
-	 * The chunk files; may be NULL. While their disk is out of service, no
-	 * large chunk is added to the list or counted as lost.
+	 * This node's files of large chunks; may be NULL. While their disk is
+	 * out of service, no large chunk is added to the list or counted as
+	 * lost.
 	 */
 	const struct chunks *chunks;
 	struct table entries;

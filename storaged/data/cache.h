@@ -48,9 +48,10 @@ void cache_tick(struct cache *cache);
  */
 void cache_caught_up(struct cache *cache);
 /*
- * Allows or forbids a witness node to delete its copies of chunks. Allow it
- * only when the role is on disk, so that the node knows after a crash that it
- * has been a witness (N5).
+ * Allows or forbids a witness to delete its copies of chunks. A witness is a
+ * node that normally keeps no file data. Allow it only after that role is saved
+ * on disk, so that the node knows after a crash that it has been a witness
+ * (N5).
  */
 void cache_allow_dropping(struct cache *cache, bool is_allowed);
 /*
@@ -60,13 +61,15 @@ void cache_allow_dropping(struct cache *cache, bool is_allowed);
 void cache_kept(struct cache *cache, uint64_t chunk);
 
 /*
- * The calls below do not read the state database, so they may be made during
- * another read of it.
+ * Reports that the chunk was just used. This call and those below do not read
+ * the state database, so they may be made during another read of it.
  */
 
 void cache_used(struct cache *cache, uint64_t chunk);
-/* Reports, after cache_kept(), that the copy came from this object with the
- * right hash. */
+/*
+ * Reports that this node's copy of the chunk was downloaded from this object in
+ * the object store, and had the right hash. Call it after cache_kept().
+ */
 void cache_downloaded(struct cache *cache, uint64_t chunk, uint64_t object);
 /*
  * Reports that no file uses the chunk any more; the handler for
@@ -75,9 +78,9 @@ void cache_downloaded(struct cache *cache, uint64_t chunk, uint64_t object);
 void cache_freed(struct cache *cache, uint64_t chunk);
 
 /*
- * Returns true if this node may evict copies, because the object store is on or
- * the node is a witness. Otherwise a read rarely needs another host. The result
- * may be a second old.
+ * Returns true if this node may evict its copies of chunks, because the object
+ * store is on or the node is a witness. If it is false, the node keeps all
+ * chunks, so a read rarely needs another host. The result may be a second old.
  */
 bool cache_is_in_use(const struct cache *cache);
 uint64_t cache_bytes(const struct cache *cache);
@@ -85,8 +88,10 @@ uint64_t cache_bytes(const struct cache *cache);
 struct cache_size {
 	uint64_t bytes, files;
 };
-/* Sets *size to the copies that could be evicted for new data. Returns false if
- * the disk is not listed yet. */
+/*
+ * Sets *size to the total of the copies that could be evicted to make room for
+ * new data. Returns false if the chunks on this disk have not been listed yet.
+ */
 bool cache_evictable(const struct cache *cache, struct cache_size *size);
 
 /* Returns true if the chunk is on this disk, in a file or a pack. */
@@ -110,8 +115,9 @@ bool cache_slows_writers(const struct cache *cache);
  */
 bool cache_awaits_upload(const struct cache *cache);
 /*
- * Returns true if there is enough room for a writer's data to travel inside log
- * entries. Such data cannot wait for room, and takes space twice.
+ * Returns true if this disk has enough room to let a writer's data travel
+ * inside log entries. That needs more room than usual. A committed entry cannot
+ * wait for room, and its data is stored twice: in the log and as a chunk.
  */
 bool cache_admits_logged(struct cache *cache);
 /*

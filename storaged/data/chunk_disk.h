@@ -38,9 +38,9 @@ void chunk_disk_close(struct chunk_disk *disk);
 
 /*
  * Call it once a second. It tests the disk of chunk_dir on a worker of
- * state_pool, and lists that disk in state_disks() while it is in use. After
- * the disk has hung, state_pool also does the work of chunk_pool, whose threads
- * may all be stuck on the disk.
+ * state_pool. It also keeps that disk in the list of state_disks() while the
+ * disk is in use. If the disk hangs, all threads of chunk_pool may be stuck on
+ * it. So state_pool then also does the work of chunk_pool.
  */
 void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
 		     struct work_pool *state_pool, struct state *state);

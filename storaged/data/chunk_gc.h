@@ -63,9 +63,12 @@ void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk);
  */
 bool chunk_gc_is_freed(struct kv *kv, uint64_t chunk);
 
-/* Deletes chunks that a majority has freed in entries that this node has not
- * applied yet (D18). Does nothing while there is a chunk_gc_hold. Overwrites
- * the array `chunks`. */
+/*
+ * Deletes these chunks at once. A majority of nodes must have freed them, in
+ * log entries that this node has not applied yet (D18). Does nothing while a
+ * reader keeps the chunks of an earlier state (struct chunk_gc_hold).
+ * Overwrites the array `chunks`.
+ */
 void chunk_gc_delete_now(struct chunk_gc *gc, uint64_t *chunks, size_t count);
 
 /* Reports that a checkpoint at `index` is durable. */
@@ -85,8 +88,8 @@ struct chunk_gc_hold {
 	/* the state at `index`; read on the loop's thread */
 	struct lmdbkv *env;
 	/*
-	 * True if a backup reads this state. It then also needs that state's
-	 * objects in the object store.
+	 * True if a backup reads this state. The objects that this state uses
+	 * in the object store must then be kept too.
 	 */
 	bool is_view;
 

@@ -36,9 +36,9 @@ void chunk_ids_prepare(struct chunk_ids *ids);
 void chunk_ids_forget(struct chunk_ids *ids);
 
 /*
- * Call it when the cluster's members have changed, because the cluster will
- * then refuse chunks with the ids that this node has. The next upload gets new
- * ids, instead of sending its data twice.
+ * Call it when the cluster's members have changed. The cluster then refuses new
+ * chunks whose ids were given out before that change. So the next upload gets
+ * new ids, instead of failing and sending its data again.
  */
 void chunk_ids_outdate(struct chunk_ids *ids);
 
@@ -49,7 +49,10 @@ void chunk_ids_outdate(struct chunk_ids *ids);
  */
 void chunk_ids_waste(struct chunk_ids *ids, uint64_t chunk);
 
-/* Stops using a range of ids that has expired, even if nobody writes. */
+/*
+ * Call it periodically. It gives up the present range of ids once that range
+ * has expired, even if nobody writes.
+ */
 void chunk_ids_tick(struct chunk_ids *ids);
 
 /*

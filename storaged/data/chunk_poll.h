@@ -43,8 +43,11 @@ struct chunk_poll {
 	bool is_stuck;
 	uint32_t open_count;  /* answers that have not come yet */
 	uint64_t peers_index; /* the highest index that a peer has applied */
-	/* The value of peers_index at awaited_raw_ns. The node is stuck if it
-	 * does not reach this index within some seconds. */
+	/*
+	 * The node is expected to apply the log up to awaited_index, which is
+	 * the value that peers_index had at awaited_raw_ns. It is stuck if that
+	 * takes more than some seconds.
+	 */
 	uint64_t awaited_index;
 	int64_t awaited_raw_ns;
 	size_t chunk_count;

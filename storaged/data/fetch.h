@@ -69,8 +69,10 @@ void fetch_for_reader(struct fetch *fetch, uint64_t chunk,
 		      const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		      fetch_done *done, void *ctx);
 
-/* Like fetch_chunk(), but does not ask the object store while that is
- * failing. */
+/*
+ * Like fetch_chunk(), but does not try the object store while requests to that
+ * store are failing.
+ */
 void fetch_briefly(struct fetch *fetch, uint64_t chunk,
 		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		   fetch_done *done, void *ctx);

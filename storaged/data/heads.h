@@ -20,7 +20,10 @@ struct head {
 	 * chunks are hashed together.
 	 */
 	bool may_wait;
-	/* Another chunk is announced; hashing may also wait for that chunk. */
+	/*
+	 * True if the writer has announced another chunk. Hashing may then wait
+	 * for that chunk too.
+	 */
 	bool is_followed;
 	void (*done)(struct head *head);
 	/* results */

@@ -25,9 +25,12 @@ struct missing_deps {
 struct missing *missing_new(const struct missing_deps *deps);
 void missing_free(struct missing *missing); /* may be NULL */
 
-/* Returns the result of the last count, or of the running count if that is
- * higher. May begin a new count in the read transaction `kv`; a small tree is
- * counted at once. */
+/*
+ * Returns the number of files with data that this disk lacks. The number is
+ * from the last count, or from the running count if that is higher. The call
+ * may begin a new count in the read transaction `kv`; a small tree is counted
+ * at once.
+ */
 uint64_t missing_files(struct missing *missing, struct kv *kv);
 
 #endif

@@ -34,9 +34,9 @@ struct read_back {
 	struct read_back_item {
 		uint64_t chunk;
 		/*
-		 * The first 8 bytes of the chunk's hash. The id is not enough,
-		 * because a cluster that was restored from disk images uses ids
-		 * again (E10).
+		 * The first 8 bytes of the chunk's hash. The id alone does not
+		 * identify the content, because a cluster that was restored
+		 * from disk images uses ids again (E10).
 		 */
 		uint64_t tag;
 		bool is_confirmed;
@@ -81,9 +81,9 @@ struct read_back_server {
 
 /*
  * Answers a peer's cluster_get_read_back(): reads the listed chunks from this
- * disk, and confirms those that are synced and intact. Syncs the pack files if
- * that lets it confirm more the next time. `done` may be called from inside
- * this call.
+ * disk, and confirms those that are synced and intact. If some of them lie in
+ * pack files that are not synced yet, it starts a sync, so that it can confirm
+ * them the next time. `done` may be called from inside this call.
  */
 void read_back_serve(const struct read_back_server *server,
 		     struct bytes question, cluster_get_done *done, void *ctx);

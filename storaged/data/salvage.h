@@ -23,7 +23,11 @@ struct salvage_deps {
 	struct cluster *cluster;
 	struct submit *submit;
 	struct counters *counters;
-	bool has_stopped; /* set before submit_stop() */
+	/*
+	 * Set this before submit_stop(), so that no further log command is
+	 * submitted.
+	 */
+	bool has_stopped;
 };
 
 /* With OK, `data` is the chunk and `sha256` its hash, both borrowed for the

@@ -34,8 +34,11 @@ void snapshot_sizes_fill(struct snapshot_sizes *sizes, uint64_t from_index,
 /* Call it once a second. */
 void snapshot_sizes_tick(struct snapshot_sizes *sizes);
 
-/* The space that the retention window takes. All fields are zero if the window
- * is not the default window. */
+/*
+ * The space that is taken by the retention window, the recent past states that
+ * the cluster keeps. All fields are zero if an administrator has set the
+ * window; only the cluster's default is measured.
+ */
 struct snapshot_sizes_window {
 	/* Data that only the window keeps. In doubt, the figure is too low. */
 	uint64_t bytes;
@@ -47,12 +50,17 @@ struct snapshot_sizes_window {
 	 * too.
 	 */
 	uint64_t partial_bytes;
-	uint64_t inline_bytes; /* inline data in data_dir, by the last count */
+	/*
+	 * By the last count: the window's data that came inside log entries
+	 * (inline). Such data is always stored in data_dir.
+	 */
+	uint64_t inline_bytes;
 };
 
 /*
- * Returns the space that the default retention window takes: the last count,
- * adjusted by the totals in this state.
+ * Returns the space that the default retention window takes. That is the result
+ * of the last count, corrected by the change of the counters in `kv` since
+ * then.
  */
 struct snapshot_sizes_window
 snapshot_sizes_of_window(const struct snapshot_sizes *sizes, struct kv *kv);

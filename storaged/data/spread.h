@@ -86,8 +86,9 @@ void spread_note_rival(struct spread *spread, uint32_t bytes);
  */
 uint64_t spread_cascaded_bytes(const struct spread *spread);
 /*
- * Returns the id of the first peer, in the circular order of the nodes, that
- * has proved to pass chunks on fast enough. Returns 0 if there is none.
+ * Returns the id of a peer that has proved to pass chunks on to other nodes
+ * fast enough, or 0 if there is none. Of several such peers, it returns the
+ * first in the circular order of the nodes.
  */
 uint32_t spread_proven_peer(struct spread *spread);
 

@@ -31,8 +31,9 @@ struct staging_deps {
 
 struct staging *staging_new(const struct staging_deps *deps);
 /*
- * After staging_stop(), no sync waits for further chunks. staging_stop() and
- * staging_free() accept NULL.
+ * Normally staging_sync() may wait for chunks that have not arrived yet.
+ * staging_stop() ends those waits, and starts to sync all chunks that are
+ * written. staging_stop() and staging_free() accept NULL.
  */
 void staging_stop(struct staging *staging);
 /* Call it when the workers have finished all work. */
@@ -50,7 +51,10 @@ void staging_add(struct staging *staging, struct put *put);
  */
 bool staging_is_stalled(const struct staging *staging);
 
-/* Bit i of `durable` is set if piece i is durable here, with the right hash. */
+/*
+ * Reports the result of staging_sync(). Bit i of `durable` is set if pieces[i]
+ * is durable on this disk, with the right hash.
+ */
 typedef void staging_synced(void *ctx, uint64_t durable);
 
 /*

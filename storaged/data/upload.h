@@ -70,10 +70,16 @@ struct upload_mode {
 	bool stages;
 	/* True if another upload follows, and both will be synced together. */
 	bool is_followed;
-	/* write(2) has already returned for this data, so a refusal loses
-	 * data. */
+	/*
+	 * True if the program's write(2) has already returned success. Refusing
+	 * the upload would then lose data.
+	 */
 	bool is_accepted;
-	bool is_repeated; /* a sync of this data has failed on some node */
+	/*
+	 * True if this data is uploaded again, because its sync has failed on
+	 * some node.
+	 */
+	bool is_repeated;
 };
 
 /*

@@ -31,7 +31,9 @@ enum blank_state {
 
 struct blank {
 	_Atomic enum blank_state state;
-	/* If BLANK_SEALED: the id of one of the file's chunks. */
+	/*
+	 * In the state BLANK_SEALED: the id of one of the chunks in this file.
+	 */
 	uint64_t named;
 	/*
 	 * The value of chunk_names.failed_syncs before this file's chunks got

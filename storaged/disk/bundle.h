@@ -70,8 +70,11 @@ struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
  * bundle. */
 bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes);
 
-/* Returns true if `count` different chunks fill all slots from that of first_id
- * to the last. */
+/*
+ * Returns true if the bundle has no room for a further chunk. `count` is the
+ * number of different chunks in it. Only the slots from that of first_id to the
+ * end of the bundle are usable.
+ */
 bool bundle_plan_is_full(const struct bundle_plan *plan, uint32_t count);
 
 /*

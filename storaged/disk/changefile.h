@@ -35,9 +35,12 @@ struct changefile_mark {
 	uint64_t offset;
 	uint64_t index;
 	struct totals totals; /* unknown if totals.records is 0 */
-	/* About the size of a new full copy of the state (a base). */
+	/* The approximate size of a new full copy of the state (a base). */
 	uint64_t live_bytes;
-	/* About the space that writing a new full copy would free. */
+	/*
+	 * The approximate space that would be freed by replacing the present
+	 * full copy and its change files with a new full copy.
+	 */
 	uint64_t dead_bytes;
 };
 
@@ -103,17 +106,18 @@ RFS_MUST_USE enum rfs_err changefile_walk(int dir_fd,
 
 /*
  * Writes and syncs the note, which says up to where the changes are durable. fd
- * is the file note->mark.file. The file has two copies of the note, and *copy
- * says which is written first. After an error, *copy names the one that may be
- * torn. Errors: IO, NOSPC.
+ * must be the change file that note->mark.file names. That file has two copies
+ * of the note, and *copy says which is written first. After an error, *copy
+ * names the one that may be torn. Errors: IO, NOSPC.
  */
 RFS_MUST_USE enum rfs_err
 changefile_save_note(int fd, const struct changefile_note *note,
 		     unsigned int *copy);
 
 /*
- * Loads the newest note, the record of the last checkpoint, from the files from
- * `first` on. Sets *copy to the one of its two copies that must be overwritten
+ * Loads the newest note, which says up to where the changes are durable. It
+ * searches the change files that begin at the log index `first` or later. A
+ * note is stored twice, and *copy is set to the copy that must be overwritten
  * first. Returns NOENT if there is no note, and IO if a file could not be
  * opened.
  */

@@ -29,7 +29,10 @@ struct changeset {
 void changeset_put(struct changeset *set, struct bytes key, struct bytes value);
 void changeset_delete(struct changeset *set, struct bytes key);
 
-/* Counts the old record that a put or a delete replaces. */
+/*
+ * Reports the old record that a put or a delete replaces, so that grown_bytes
+ * and dead_bytes take its size into account.
+ */
 void changeset_outdate(struct changeset *set, struct bytes key,
 		       struct bytes value);
 

@@ -21,9 +21,11 @@ struct chunk_names {
 	/* Protects the fields below. It is never held during an fsync. */
 	pthread_mutex_t lock;
 	uint64_t removed_count;
-	/* A bit for each directory whose own name this process has made
-	 * durable. An existing directory is not enough: it may come from a
-	 * process that died before its sync. */
+	/*
+	 * One bit for each directory. It is set once this process has synced
+	 * the directory's entry in its parent. That a directory exists is not
+	 * enough: the process that made it may have died before that sync.
+	 */
 	uint8_t durable_dirs[CHUNK_DIRS / 8];
 };
 
@@ -51,7 +53,10 @@ chunk_names_give(struct chunk_names *names, int from_fd, const char *from,
 enum rfs_err chunk_names_sync(struct chunk_names *names, uint64_t id);
 RFS_MUST_USE enum rfs_err chunk_names_sync_top(struct chunk_names *names);
 
-/* Removes this directory if it is empty, and then its empty neighbours. */
+/*
+ * Removes this directory if it is empty. If it was, also removes the empty
+ * directories in the same group of eight numbers.
+ */
 void chunk_names_prune(struct chunk_names *names, uint32_t number);
 
 #endif

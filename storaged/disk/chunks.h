@@ -58,14 +58,15 @@ struct chunk_put {
 	 * is known to be bad. */
 	bool replaces;
 	/*
-	 * True if the writer was given this id. Other content under the id then
-	 * dates from before the cluster went back to an earlier state. That
-	 * content is replaced if `head` matches the new data.
+	 * True if the cluster gave this id to the node that sends the data. An
+	 * existing chunk with this id and other content then dates from before
+	 * the cluster went back to an earlier state. That chunk is replaced,
+	 * provided that `head` matches the new data.
 	 */
 	bool supersedes;
 	/*
-	 * Allows chunks_stage() to open a file with the wide layout of bundle.h
-	 * for this chunk.
+	 * Allows chunks_stage() to begin a new shared file for this chunk in
+	 * the "wide" layout, which holds more chunks (bundle.h).
 	 */
 	bool may_be_wide;
 	/* results */
@@ -75,19 +76,23 @@ struct chunk_put {
 	uint8_t sha256[HASH_BYTES]; /* the hash of the stored data */
 };
 
-/* Make a batch durable together. A chunk that is here already with equal
- * content is OK. A damaged chunk is replaced, unless its head has another
- * hash. */
+/*
+ * Writes these chunks, and makes them durable together. A chunk that is here
+ * already with equal content gets OK. A damaged chunk is replaced, unless its
+ * stored header has another hash than the new data.
+ */
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
 /*
- * A file that collects several chunks (a bundle) is also synced early, after
- * this many chunks. That happens once in a full group of chunks. It shortens
- * the final sync, for which a program may wait: a virtual disk caches all data
- * until a flush.
+ * Several chunks share one file (a bundle), which is synced at the end. It is
+ * also synced early, whenever this many chunks are unsynced. That happens once
+ * in a full group of chunks. The early sync shortens the final one, for which a
+ * program may be waiting, because a virtual disk caches all data until a flush.
  */
 #define CHUNKS_UNSYNCED_MAX 36u
+
+struct chunk_bundle;
 
 /*
  * Writes a chunk into *bundle, a file for several chunks, without a sync. So OK
@@ -95,7 +100,6 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
  * thread at a time. A chunk that does not fit (bundle_plan_add()) gets its own
  * file and its own syncs.
  */
-struct chunk_bundle;
 void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 		  struct chunk_put *put);
 
@@ -192,9 +196,9 @@ uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 		     void (*call)(void *ctx, uint64_t id), void *ctx);
 
 /*
- * Get and set the total length of all chunk files. The value is the last one
- * that was set or that a walk has counted, plus the changes since. These two
- * calls do not block.
+ * Get and set the total length of all chunk files. chunks_set_bytes() or a walk
+ * over all chunks sets this total, and later writes and deletions adjust it.
+ * These two calls do not block.
  */
 uint64_t chunks_bytes(const struct chunks *chunks);
 void chunks_set_bytes(struct chunks *chunks, uint64_t bytes);

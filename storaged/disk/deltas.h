@@ -34,11 +34,11 @@ void deltas_free(struct deltas *deltas); /* may be NULL */
 
 /*
  * Finds the last full copy of the state (the base), the last checkpoint, and
- * the position in the change files that matches the database `env`. If an
- * earlier release wrote that database, its difference from the base is written
- * as the first changes. Call it whenever the database or the files were
- * replaced. Blocks. Errors: IO, NOSPC, NOMEM (logged); CORRUPT if the state is
- * damaged.
+ * the position in the change files that matches the database `env`. Earlier
+ * releases wrote no change files. For a database from such a release, this call
+ * computes its difference from the base, and writes that as the first changes.
+ * Call it whenever the database or the files were replaced. Blocks. Errors: IO,
+ * NOSPC, NOMEM (logged); CORRUPT if the state is damaged.
  */
 RFS_MUST_USE enum rfs_err deltas_follow(struct deltas *deltas,
 					struct lmdbkv *env);
@@ -102,8 +102,8 @@ RFS_MUST_USE enum rfs_err deltas_sync_end(struct deltas *deltas,
 					  const struct deltas_sync *sync);
 
 /*
- * Call it when the full copy of the state (the base) for the last
- * deltas_split() is in place.
+ * Call it when a new full copy of the state (the base) is in place. That copy
+ * must show the state as it was at the last deltas_split().
  */
 void deltas_rebased(struct deltas *deltas, const struct snapshot_meta *base);
 
@@ -117,12 +117,15 @@ bool deltas_have_gap(const struct deltas *deltas);
 const struct snapshot_meta *deltas_base(const struct deltas *deltas);
 const struct snapshot_meta *deltas_checkpoint(const struct deltas *deltas);
 
-/* Returns the meta record of the last checkpoint; empty if it is not known. */
+/*
+ * Returns the file system's counters and settings (struct meta, encoded) as of
+ * the last checkpoint. The result is empty if they are not known.
+ */
 struct bytes deltas_checkpoint_meta(const struct deltas *deltas);
 
 /*
- * Returns the position after the last change that was written, with the figures
- * of the committed state.
+ * Returns the position after the last change that was written. The log index
+ * and the sizes in the result describe the committed state.
  */
 const struct changefile_mark *deltas_tail(const struct deltas *deltas);
 

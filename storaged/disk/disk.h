@@ -49,8 +49,10 @@ DIR *disk_list(int dir_fd);
 uint64_t disk_unused_bytes(int fd);
 uint64_t disk_total_bytes(int fd);
 
-/* Returns the part of disk_unused_bytes() that file data can use, given that
- * each MiB also needs an inode. */
+/*
+ * Returns how many of the disk_unused_bytes() file data can use. That is less
+ * if the file system lacks inodes, because each MiB of data needs one.
+ */
 uint64_t disk_free_bytes(int fd);
 bool disk_lacks_inodes(int fd);
 /*

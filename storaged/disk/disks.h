@@ -14,9 +14,15 @@
 struct disks {
 	uint32_t count;
 	struct disks_entry {
-		/* for the functions in disk.h that measure free space */
+		/*
+		 * A descriptor on this file system, for the functions in disk.h
+		 * that measure free space.
+		 */
 		int fd;
-		/* its folder in data_dir; NULL for chunk_dir */
+		/*
+		 * The name of its folder in data_dir; NULL if this entry is for
+		 * chunk_dir.
+		 */
 		const char *dir;
 		struct cow_disk cow;
 	} list[DISKS_MAX];

@@ -23,8 +23,8 @@
  */
 #define FORMAT_OLDEST 26u
 /*
- * A new cluster begins with at least this command format. Later formats only
- * add speed.
+ * A new cluster begins with at least this format of log commands. The features
+ * of later formats only make the cluster faster.
  */
 #define FORMAT_FOUNDING 27u
 

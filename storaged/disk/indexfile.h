@@ -52,11 +52,12 @@ RFS_MUST_USE enum rfs_err indexfile_write(int dir_fd, uint32_t number,
  */
 bool indexfile_remove(int dir_fd, uint32_t number);
 
+struct indexfile_deletions;
+
 /*
  * Writes into an index file which of its records are deleted. It does not sync,
  * because a lost write only brings deleted records back.
  */
-struct indexfile_deletions;
 void indexfile_write_deletions(int dir_fd,
 			       const struct indexfile_deletions *deletions);
 

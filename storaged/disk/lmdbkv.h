@@ -89,7 +89,9 @@ void lmdbkv_read_written(struct lmdbkv *env, struct kv *kv);
 RFS_MUST_USE enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv);
 void lmdbkv_abort(struct lmdbkv *env, struct kv *kv);
 
-/* Returns true if at least spare_bytes of the map are certainly free. */
+/*
+ * Returns true if at least spare_bytes of LMDB's memory map are certainly free.
+ */
 bool lmdbkv_has_room(const struct lmdbkv *env, uint64_t spare_bytes);
 
 /*
@@ -149,8 +151,10 @@ bool lmdbkv_is_damaged(const struct lmdbkv *env);
 struct lmdbkv_pin {
 	struct lmdbkv *env;
 	struct MDB_txn *txn;
-	/* The environment's own descriptor. Never move its offset, because a
-	 * commit seeks and then writes. */
+	/*
+	 * The descriptor that LMDB itself uses for the file. Never move its
+	 * offset, because a commit seeks and then writes.
+	 */
 	int fd;
 };
 RFS_MUST_USE enum rfs_err lmdbkv_pin(struct lmdbkv *env,

@@ -28,7 +28,7 @@ typedef enum rfs_err migrate_take(void *ctx, const struct changeset *set,
  * empty state) to the later `state`, and passes them to take(). It is needed
  * because earlier releases wrote no change files. Reads both databases, and
  * blocks. Returns CORRUPT if the records of `state` do not match its stored
- * count and checksum sum.
+ * totals (totals.h).
  */
 RFS_MUST_USE enum rfs_err migrate_difference(struct lmdbkv *base,
 					     struct lmdbkv *state,

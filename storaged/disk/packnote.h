@@ -15,10 +15,13 @@
  * fields are zero.
  */
 struct packnote {
-	/* The node has every chunk that it needs, except perhaps those with an
-	 * id in `unproven`. That holds while the object store's mode and the
-	 * node's role stay the same. store_mode_index has the log index at
-	 * which that mode was set, and the role in its upper two bits. */
+	/*
+	 * The node has every chunk that it needs, except perhaps those with an
+	 * id in `unproven`. Which chunks it needs depends on the object store's
+	 * mode and on the node's role. So `unproven` is valid only while both
+	 * stay the same. store_mode_index records them: it has the log index at
+	 * which the mode was set, and the role in its upper two bits.
+	 */
 	struct id_spans unproven;
 	uint64_t store_mode_index;
 	/* total size of the chunk files (chunks_bytes()) */

@@ -98,10 +98,10 @@ RFS_MUST_USE enum rfs_err packs_replace(struct packs *packs, uint64_t id,
  * only buffered. packs_flush() writes it, and so does any other call that needs
  * it in its file; packs_close() does not.
  *
- * If the write fails, or less than half of the disk's reserved space is free,
- * the record waits in memory and is called "unwritten" (rule D4). packs_has(),
- * packs_get() and packs_walk() see such a record, but it is in no pack file,
- * and no sync covers it.
+ * The record waits in memory if the write fails, or if the disk's free space is
+ * below half of the configured reserve. It is then called "unwritten" (rule
+ * D4). packs_has(), packs_get() and packs_walk() see such a record, but it is
+ * in no pack file, and no sync covers it.
  */
 void packs_put_later(struct packs *packs, uint64_t id, const void *data,
 		     uint32_t bytes);
@@ -205,9 +205,12 @@ RFS_MUST_USE enum rfs_err packs_sync_run(struct packs_sync *sync);
 void packs_sync_end(struct packs *packs, struct packs_sync *sync,
 		    enum rfs_err err);
 
-/* Returns true if no sync could make all records durable now. Either
- * packs_compact() has not yet copied the records of a failed sync, or the disk
- * has refused a record for some seconds. */
+/*
+ * Returns true if no checkpoint is possible, because a sync could not make all
+ * records durable now. That has two causes. After a failed sync,
+ * packs_compact() must first copy the affected records to another pack. Or
+ * writes of a record have been failing for some seconds.
+ */
 bool packs_block_checkpoints(const struct packs *packs);
 
 /*
@@ -221,8 +224,10 @@ bool packs_block_checkpoints(const struct packs *packs);
  */
 bool packs_compact(struct packs *packs, uint64_t bytes_max);
 
-/* Returns how many more bytes compaction must copy to keep up with the puts
- * since the last call. */
+/*
+ * Compaction must keep pace with new writes. Returns how many additional bytes
+ * it has to copy because of the puts since the last call.
+ */
 uint64_t packs_take_debt_bytes(struct packs *packs);
 
 /* Returns true if the disk is nearly full, and compaction is freeing space

@@ -47,12 +47,15 @@ struct pack {
 	 */
 	bool failed;
 	/*
-	 * Newer records in other packs have replaced records of this pack. This
-	 * is the sequence number of the sync that makes the newer records
+	 * If records of this pack were replaced by newer ones in other packs:
+	 * the sequence number of the sync that will make the newer records
 	 * durable.
 	 */
 	uint64_t needed_sync;
-	/* damaged records that the last compaction left here */
+	/*
+	 * The number of damaged records that the last compaction could not copy
+	 * out of this pack.
+	 */
 	uint32_t damaged_records;
 	/*
 	 * The pack was made from the preallocated spare file (packspare.h), so
@@ -79,9 +82,11 @@ struct packset {
 	 */
 	struct id_spans doubts;
 	struct indexfile_cache *cache;
-	/* `candidates` lists, newest first, the only packs that may have an id
-	 * in `window`. Most lookups are near the previous one, and so skip all
-	 * other packs. */
+	/*
+	 * A cache for lookups. Only the packs in `candidates`, newest first,
+	 * can have an id within the range `window`. Most lookups are near the
+	 * previous one, and so skip all other packs.
+	 */
 	struct id_span window;
 	struct pack **candidates;
 	size_t candidate_count;

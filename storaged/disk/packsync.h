@@ -80,8 +80,9 @@ struct packsync_file {
 
 /*
  * A job within a sync: write the index file of one pack, or only its bitmap of
- * deleted records. Both hide dead records. So the job runs only when the
- * records that replace the dead ones are durable (rule D14).
+ * deleted records. Once either is written, records that newer ones have
+ * replaced can no longer be found. So the job runs only when those newer
+ * records are durable (rule D14).
  */
 struct packsync_task {
 	uint32_t number;

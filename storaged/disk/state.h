@@ -67,13 +67,17 @@ struct state_events {
 	 * at `index` or later. */
 	void (*freed)(void *ctx, uint64_t chunk, uint64_t index);
 	/*
-	 * The chunk ids [first, first + count), which were granted to a node
-	 * for new chunks, may no longer be used for that.
+	 * The chunk ids [first, first + count) were given to a node for new
+	 * chunks. That range has now expired, so no new chunk may get one of
+	 * these ids.
 	 */
 	void (*expired)(void *ctx, uint64_t first, uint64_t count,
 			uint64_t index);
-	/* Locks of this file were granted or are recalled. If `ino` is 0,
-	 * delegations are recalled. May be NULL. */
+	/*
+	 * A lock of this file was granted, or a mount was asked to give back
+	 * the file's locks. If `ino` is 0, mounts were asked to return
+	 * delegations or leases. May be NULL.
+	 */
 	void (*locks)(void *ctx, uint64_t ino, uint64_t index);
 	/* Called last: all entries up to `index` are applied. */
 	void (*applied)(void *ctx, uint64_t index);
@@ -123,9 +127,11 @@ RFS_MUST_USE enum rfs_err state_keep_journal(struct state *state,
  */
 const struct journal *state_journal(struct state *state);
 
-/* With `clean`, the state is checkpointed and synced, so that the next start
- * may go on from here. When a sync fails the next start begins from the newest
- * snapshot. A batch not committed is dropped. */
+/*
+ * Closes the state, and drops a batch that is not committed. With `clean`, the
+ * state is first checkpointed and synced, so that the next start can continue
+ * from it. If a sync fails, the next start begins from the newest snapshot.
+ */
 void state_close(struct state *state, bool clean);
 
 /* Applies one committed entry to the open batch, and begins a batch if none is
@@ -168,9 +174,10 @@ uint64_t state_applied(const struct state *state);
 
 /*
  * Returns true while the state is at a lower log index than it has been before.
- * That happens if a transaction with published batches failed, or an older
- * snapshot was restored. A request that earlier found the state fresh enough
- * (read barrier) must not use the state until this is false again.
+ * That happens if a transaction failed after state_publish(), or if an older
+ * snapshot was restored. A request may have found the state fresh enough before
+ * it went back (read barrier). Such a request must not use the state until this
+ * is false again.
  */
 bool state_went_back(const struct state *state);
 
@@ -244,9 +251,9 @@ bool state_has_bad_checkpoint(const struct state *state);
 void state_discard_old(struct state *state);
 
 /*
- * Returns how many bytes of the disk file data must leave free. reserve_bytes
- * is the setting storage.reserve. The result always leaves room for a new full
- * snapshot of the state.
+ * Returns how many bytes of the disk must stay free, and so cannot be used for
+ * file data. reserve_bytes is the setting storage.reserve. The result always
+ * leaves room for a new full snapshot of the state.
  */
 uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes);
 /*

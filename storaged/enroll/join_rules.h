@@ -32,7 +32,10 @@ struct join_case {
 	 * that it replaces (`leaving`).
 	 */
 	bool has_role;
-	/* No node that runs on the host has a connection to a member. */
+	/*
+	 * True if the host runs no node that has a connection to a member of
+	 * the cluster.
+	 */
 	bool is_detached;
 	/*
 	 * The host's earlier node has lost its data, except for the chunks in
@@ -57,7 +60,8 @@ struct join_case {
 	 * join, or NULL.
 	 */
 	const struct config_node *leaving;
-	bool is_leaving_linked; /* `leaving` has a link to the leader */
+	/* True if the member `leaving` has a connection to the leader. */
+	bool is_leaving_linked;
 	/* The host's old_chunks belong to this cluster, so it keeps them. */
 	bool keeps_chunks;
 	char reason[JOIN_REASON_BYTES];
@@ -96,8 +100,10 @@ struct join_sizes {
 	bool has_store; /* chunks go to an object store */
 };
 
-/* Returns RANGE if a disk is too small for the least that a node of this role
- * needs. */
+/*
+ * Returns RANGE if a disk of the joining host has less free space than a node
+ * of its role needs.
+ */
 RFS_MUST_USE enum rfs_err join_rules_room(struct join_case *join,
 					  const struct join_sizes *sizes);
 
@@ -128,9 +134,10 @@ join_rules_removal(struct join_case *join,
 
 /*
  * Returns the text of raftfs.conf for a host that has joined; the caller must
- * free() it. The text for a node includes the first section_count clients of
- * `config`. The text for a client includes that client and the relays. Returns
- * NULL if `config` does not have that client.
+ * free() it. If the host is a node, the text includes the first section_count
+ * clients of `config`. If the host is a client, the text includes its own
+ * section and the relays. In that case the result is NULL if `config` does not
+ * have this client.
  */
 char *join_rules_config(const struct join_case *join,
 			const struct config *config, uint32_t section_count);

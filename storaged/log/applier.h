@@ -23,9 +23,9 @@ struct applier_deps {
 	struct unapplied *unapplied;
 	const bool *restoring;
 	/*
-	 * Called when the last applied entry is the last one whose timestamp
-	 * lies in a given second. All nodes that keep up with the log make this
-	 * call at the same entries.
+	 * Called between two log entries whose timestamps lie in different
+	 * seconds, after the first is applied. So all nodes that keep up with
+	 * the log make this call at the same log indexes.
 	 */
 	void (*second_ended)(void *ctx);
 	void *ctx;

@@ -55,8 +55,10 @@ struct checkpoint_events {
 	 */
 	void (*based)(void *ctx, const struct snapshot_meta *base);
 
-	/* Called when the chunks that were freed up to this entry may be
-	 * deleted. */
+	/*
+	 * Called when the chunks that log entries up to `index` have freed may
+	 * be deleted.
+	 */
 	void (*released)(void *ctx, uint64_t index);
 };
 
@@ -99,10 +101,10 @@ const struct snapshot_meta *checkpoint_want_base(struct checkpoint *checkpoint,
 						 uint64_t index);
 
 /*
- * Like checkpoint_want_base(), for a caller that will also read file data. None
- * of the chunks that the returned snapshot uses has been released for deletion.
- * Call it at least once a second while waiting. After OK, protect the chunks
- * from garbage collection at once.
+ * Like checkpoint_want_base(), for a caller that will also read file data. All
+ * chunks that the returned snapshot uses are still protected from deletion.
+ * While the result is BUSY, call again at least once a second. After OK, the
+ * caller must at once protect those chunks itself (chunk_gc.h).
  *
  * Errors: BUSY while the snapshot is being made; NOT_WHOLE if it cannot begin
  * now; IO or NOSPC if the last attempt has failed.

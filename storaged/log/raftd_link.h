@@ -40,9 +40,11 @@ struct raftd_link_events {
 	/* New entries came, or more entries are committed. new_term says that
 	 * they belong to another term than before. */
 	void (*entries)(void *ctx, bool new_term);
-	/* The log does not have the entries that the state has applied. No more
-	 * entries come over this link, and the callee must rebuild the
-	 * state. */
+	/*
+	 * Called if the state has applied entries that differ from those in
+	 * raftd's log. No more entries come over this link, and the callee must
+	 * rebuild the state.
+	 */
 	void (*contradicted)(void *ctx);
 	/* These nodes are the cluster's members from now on. */
 	void (*members)(void *ctx, const struct members *members);
@@ -104,9 +106,9 @@ raftd_link_propose_for_peer(struct raftd_link *raftd, struct bytes command,
  * all requests that came before this call. Returns OK if done() will be called,
  * else CLOSED or FULL.
  *
- * If limbo_term is not 0, a new leader does not yet know the fate of its
- * predecessors' last entries. The index then refers to the log of that term,
- * and may never be committed (rule G5).
+ * limbo_term is not 0 if the leader is new, and does not yet know whether the
+ * last entries of earlier leaders will be committed. The index then refers to
+ * the log of the term limbo_term, and may never be committed (rule G5).
  */
 typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index,
 				   uint64_t limbo_term);
@@ -139,8 +141,8 @@ void raftd_link_tell_applied(struct raftd_link *raftd);
 
 /*
  * Tells raftd that a client of this node waits for a command to be committed.
- * raftd cannot know that, because storaged sent the command to the leader
- * without it.
+ * The local raftd cannot know that, because storaged sent the command directly
+ * to the leader's storaged.
  */
 void raftd_link_tell_needed(struct raftd_link *raftd, int64_t now_raw_ns);
 

@@ -14,8 +14,9 @@
 #include "common/bytes.h"
 
 /*
- * Sends raftd `point`, the state's encoded meta record as of the log entry
- * `index`. `point` is borrowed.
+ * Sends `point` to raftd. It is the encoded struct meta as of the log entry
+ * `index`, which has the offset from log time to the time that users see.
+ * `point` is borrowed.
  */
 typedef void timetell_send(void *ctx, uint64_t index, struct bytes point);
 
@@ -31,17 +32,17 @@ struct timetell {
 };
 
 /*
- * Call it when log entries were applied. It sends raftd the state's meta record
- * if enough entries were applied since it was last sent.
+ * Call it when log entries were applied. It sends raftd the present offset of
+ * the users' time, if enough entries were applied since the last time.
  */
 void timetell_applied(struct timetell *tell);
 
-/* Sends raftd the meta record of the present state. */
+/* Sends raftd the offset of the users' time as of the last applied entry. */
 void timetell_present(struct timetell *tell);
 
 /*
- * Sends raftd the meta record of the last checkpoint. A raftd that has just
- * started needs it, because its log begins after the checkpoint.
+ * Sends raftd the offset of the users' time as of the last checkpoint. A raftd
+ * that has just started needs it, because its log begins after the checkpoint.
  */
 void timetell_checkpoint(struct timetell *tell);
 

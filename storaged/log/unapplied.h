@@ -47,8 +47,9 @@ void unapplied_each(const struct unapplied *unapplied, uint64_t after,
 		    void (*each)(void *ctx, struct bytes command), void *ctx);
 
 /*
- * Returns true if `unapplied` holds every entry from the state's applied index
- * up to `index`, in the version that the log of `term` has.
+ * Returns true if this node has received every entry after the state's applied
+ * index, up to `index`. The entries must be from the log of the leader of
+ * `term`.
  */
 bool unapplied_reaches(const struct unapplied *unapplied, uint64_t term,
 		       uint64_t index);

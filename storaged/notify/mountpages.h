@@ -22,8 +22,10 @@ struct request;
 struct mountpages_deps {
 	struct state *state;
 	struct unapplied *unapplied;
-	/* The descriptors of the consensus page and the clock page; 0 while
-	 * there is no such page. */
+	/*
+	 * The descriptors of two shared-memory pages: raftd's consensus page
+	 * and timesyncd's clock page. Each is 0 while there is no such page.
+	 */
 	const int *cons_fd;
 	const int *clock_fd;
 };

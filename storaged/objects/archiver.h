@@ -35,21 +35,25 @@ void archiver_free(struct archiver *archiver);
 /* Call it once a second. */
 void archiver_tick(struct archiver *archiver);
 
-/* Store the present state before the interval ends, if this node leads. */
+/*
+ * If this node leads, uploads a checkpoint of the present state without waiting
+ * for objects.checkpoint_interval to pass.
+ */
 void archiver_want(struct archiver *archiver);
 
 /*
- * Returns the age of the newest checkpoint in the bucket folder that this
- * cluster writes to (its generation), or -1 if there is none. A follower that
- * has applied no entry since its start gives too low an age.
+ * Returns the age of the newest checkpoint in the object store, or -1 if there
+ * is none. Only the folder that this cluster now writes to (its generation)
+ * counts. On a follower that has applied no entry since its start, the age is
+ * too low.
  */
 int64_t archiver_age_ns(const struct archiver *archiver);
 
 /*
- * Returns true if the horizon, the log index up to which unused objects may be
- * deleted, is later than the newest checkpoint in the bucket. The bucket may
- * then lack the data of files that were changed or removed since that
- * checkpoint.
+ * Objects that became unused up to a certain log index (the horizon) may be
+ * deleted. Returns true if that index is later than the newest checkpoint in
+ * the bucket. The bucket may then lack the data of files that were changed or
+ * removed since that checkpoint.
  */
 bool archiver_is_passed(const struct archiver *archiver,
 			const struct catalog *catalog);

@@ -20,13 +20,14 @@ struct drain {
 	struct chunk_scrub *scrub;
 
 	/*
-	 * Identifies the `objects off` for which a scrub of the chunks was
-	 * already requested, by its log index (catalog.mode_index).
+	 * The log index (catalog.mode_index) of the last `raftfs objects off`
+	 * for which this module has requested a check of all chunks (a scrub).
 	 */
 	uint64_t verified_mode_index;
 	/*
-	 * The number of the backfill pass over all chunks after which this
-	 * module began a sync of the pack files; 0 if it has begun none.
+	 * After a pass of backfill.h has found all chunks here, this module
+	 * syncs the pack files. This is the serial number of that pass; 0
+	 * before the first such sync.
 	 */
 	uint64_t walk;
 	uint64_t syncs_before;

@@ -20,10 +20,13 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/query.h"
 
-/* The most extents of deleted content that one entry removes. DISCARD_MAX is
- * for a file that the entry itself deletes. REAP_BUSY is for deferred work in
- * an entry with a command, and REAP_IDLE in an entry without one. An extent
- * costs about 30 us if its chunk's record is not cached. */
+/*
+ * Limits for the extents of deleted files that one log entry removes.
+ * DISCARD_MAX applies to a file that the entry itself deletes. The REAP limits
+ * apply to files that earlier entries deleted: BUSY if the entry has a command,
+ * and IDLE if it has none. An extent costs about 30 us if its chunk's record is
+ * not cached.
+ */
 #define CHUNKMAP_DISCARD_MAX 64u
 #define CHUNKMAP_REAP_BUSY   32u
 #define CHUNKMAP_REAP_IDLE   512u
@@ -40,8 +43,9 @@
 #define CHUNKMAP_SCATTER_MAX (3u * COMMAND_RANGES_MAX)
 
 /*
- * The most extents that inserting or collapsing a range may move in a log entry
- * from before COMMAND_ADOPT_BOUNDS. Such an entry moves all of them at once.
+ * The most extents that inserting or collapsing a range may move, in a cluster
+ * that has not yet applied COMMAND_ADOPT_BOUNDS. Such a cluster cannot spread
+ * the work over several log entries, and moves all extents at once.
  */
 #define CHUNKMAP_MOVE_MAX 32768u
 
@@ -77,9 +81,9 @@ RFS_MUST_USE enum rfs_err chunkmap_may_punch(struct apply *a,
 
 /*
  * Checks that the command may use the chunks that it names; this changes
- * nothing. Returns BUSY if a chunk is not in use, and its id is not from a
- * valid range of handed-out ids. Returns INVALID if a chunk is in use with
- * another hash or length.
+ * nothing. A new chunk needs an unused id from a range that a node was given
+ * and that is still valid; otherwise returns BUSY. Returns INVALID if a chunk
+ * is already in use with another hash or length.
  */
 RFS_MUST_USE enum rfs_err chunkmap_check(struct apply *a);
 

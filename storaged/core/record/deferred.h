@@ -29,7 +29,8 @@ enum deferred_kind {
 	DEFERRED_USER = 2,    /* a user whose files a quota has to count */
 	DEFERRED_SESSION = 3, /* an ended session that still holds files open */
 	/*
-	 * The following kinds exist only after COMMAND_ADOPT_BOUNDS (bounds.h).
+	 * The following kinds exist only after COMMAND_ADOPT_BOUNDS, which
+	 * limits the work of one log entry (bounds.h).
 	 */
 	/*
 	 * An extent map whose file has, or had, an unfinished change (struct

@@ -11,7 +11,10 @@
  * only if inode.quota or inode.remap is set.
  */
 #define QUOTA_BYTES  8u
-/* Size of inode.remap, which follows the quota if it is set. */
+/*
+ * Size of the optional field inode.remap. If that field is set, it is stored
+ * after inode.quota.
+ */
 #define REMAP_BYTES  24u
 #define RECORD_BYTES (INODE_IMAGE_BYTES + QUOTA_BYTES + REMAP_BYTES)
 #define TRAITS_SHIFT 16u

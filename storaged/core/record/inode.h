@@ -42,7 +42,7 @@
 #define INODE_HAS_ACL	      (1u << 0)
 #define INODE_HAS_DEFAULT_ACL (1u << 1)
 #define INODE_HAS_CAPS	      (1u << 2) /* file capabilities */
-/* made with O_TMPFILE: never had a name, and may get one */
+/* The file was made with O_TMPFILE. It never had a name, and may get one. */
 #define INODE_IS_UNNAMED      (1u << 3)
 #define INODE_TRAITS_ALL      0xfu
 

@@ -43,7 +43,7 @@ enum key_kind {
 	KEY_OBJECT = 'O',      /* [object] an object in the object store */
 	KEY_CONTENTS = 'P',    /* [object] the list of the object's chunks */
 	KEY_WAITING = 'Q',     /* [chunk id] a chunk that awaits its upload */
-	/* [nothing] the progress of the scrub of objects */
+	/* [nothing] how far the periodic check of the object store has come */
 	KEY_OBJECT_PASS = 'R',
 	KEY_SNAPSHOT = 'S',    /* [0, name] finds a snapshot by its name */
 	KEY_TAG = 'T',	       /* [tag] finds a kept past state by its number */
@@ -73,7 +73,7 @@ enum key_kind {
 	/* [session] up to which log index it has acknowledged unlinked files */
 	KEY_KEEPER = 'h',
 	KEY_INODE = 'i',       /* [inode] its attributes */
-	/* [log index, session] the KEY_KEEPER records, slowest first */
+	/* [log index, session] the KEY_KEEPER records, sorted by their index */
 	KEY_SETTLED = 'j',
 	/* [chunk id] its size, hash and reference count */
 	KEY_CHUNK = 'k',
@@ -144,10 +144,11 @@ bool key_is_any_pair(struct bytes key, enum key_kind kind, uint64_t *first,
 bool key_is_named(struct bytes key, enum key_kind kind, uint64_t number,
 		  struct bytes *name);
 
+struct kv;
+
 /* Among the keys (kind, 0, name), find the first whose name sorts after
  * `after`. *name and *value are valid as after kv_seek(). Returns false if
  * there is none, or the engine has failed. */
-struct kv;
 bool key_next_named(struct kv *kv, enum key_kind kind, struct bytes after,
 		    struct bytes *name, struct bytes *value);
 

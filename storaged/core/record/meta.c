@@ -9,11 +9,17 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/record/keys.h"
 
-/* The record's version once a snapshot or other past state was ever kept. */
+/*
+ * The record's format version if the cluster has ever kept a snapshot or
+ * another past state.
+ */
 #define META_VERSION	    6u
 #define META_VERSION_QUOTAS 3u /* the version while there are quotas */
 #define META_VERSION_HOLDS  4u /* the version while there are delegations */
-/* The version once any inode had a flag in inode.traits, as for an ACL. */
+/*
+ * The version if an inode has ever had a flag in inode.traits, for example the
+ * flag for an ACL.
+ */
 #define META_VERSION_TRAITS 5u
 #define META_IMAGE_BYTES    (4 + 23 * 8)
 
@@ -54,8 +60,10 @@ static void write_history(struct writer *w, const struct meta_history *history)
 /*
  * The flags below announce optional fields of the record. They share a word
  * with the version, so a release that does not know a flag sees a newer
- * version. With META_SHIFTED, the first optional fields are the offset of the
- * time that users see, and the target value of that offset.
+ * version.
+ *
+ * Users see the log's time plus an offset. With META_SHIFTED, the first two
+ * optional fields are that offset and the value that it moves towards.
  */
 #define META_SHIFTED	   (1u << 16)
 #define META_SHIFTED_BYTES 16u
@@ -68,8 +76,8 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_BOUNDED_BYTES 8u
 
 /*
- * If this flag is set, the record next has the linear function by which the
- * offset of the users' time changes (SHIFTLINE_BYTES).
+ * Users see the log's time plus an offset. With this flag, the record next has
+ * the linear function by which that offset changes (SHIFTLINE_BYTES).
  */
 #define META_STEERED (1u << 18)
 
@@ -77,10 +85,10 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_DATED	 (1u << 19)
 #define META_DATED_BYTES 16u
 
-/* A flag without a field: meta.has_catalog. */
+/* This flag stores meta.has_catalog. It adds no field to the record. */
 #define META_CATALOG (1u << 20)
 
-/* A flag without a field: meta.keeps_quotas. */
+/* This flag stores meta.keeps_quotas. It adds no field to the record. */
 #define META_KEEPS_QUOTAS (1u << 21)
 
 /* With this flag, history.default_until_ns and .record_bytes come next. */

@@ -46,14 +46,15 @@ struct meta_history {
 	 */
 	int64_t due_time_ns;
 	/*
-	 * Moments up to this log time are, or were, in the default window,
-	 * which a cluster has unless the administrator sets another. INT64_MAX
-	 * while the default window is in use; 0 if it never was.
+	 * A cluster keeps past states for a default period (the default window)
+	 * until the administrator sets another period. This is the log time at
+	 * which that default ended; INT64_MAX while it is in use, and 0 if it
+	 * never was.
 	 */
 	int64_t default_until_ns;
 	/*
-	 * Bytes of the old record values that are saved for the default window
-	 * (undo.h).
+	 * Bytes of the old record values that are saved for the past states of
+	 * that default period (undo.h).
 	 */
 	uint64_t record_bytes;
 };
@@ -88,7 +89,10 @@ struct meta {
 	/* The number of delegations and leases, including ended ones
 	 * that still have records. */
 	uint64_t hold_count;
-	/* A bit mask of the traits (inode.h) that some inode may have. */
+	/*
+	 * The flags that inode.traits of any inode may have, such as
+	 * INODE_HAS_ACL.
+	 */
 	uint64_t traits;
 	struct meta_history history;
 	/*
@@ -102,25 +106,28 @@ struct meta {
 	 * work of one log entry.
 	 */
 	bool bounded;
-	/* Quotas count the inodes below this number by the rules of
-	 * bounds.h. */
+	/*
+	 * For inodes below this number, quotas also count extended attributes
+	 * and symlink targets. The other inodes still have to be recounted
+	 * (bounds.h).
+	 */
 	uint64_t recounted_below;
 };
 
 /*
- * Loads the meta record; an empty state gives all zeros. Returns VERSION for a
- * newer format, CORRUPT, or the error of the key-value engine.
+ * Loads struct meta from its record; an empty state gives all zeros. Returns
+ * VERSION for a newer format, CORRUPT, or the error of the key-value engine.
  */
 RFS_MUST_USE enum rfs_err meta_load(struct kv *kv, struct meta *meta);
 void meta_save(struct kv *kv, const struct meta *meta);
 
 /*
- * Sets *image to the encoded meta record. The bytes belong to kv, and are valid
- * until its next use.
+ * Sets *image to the stored encoding of struct meta. The bytes belong to kv,
+ * and are valid until its next use.
  */
 RFS_MUST_USE enum rfs_err meta_image(struct kv *kv, struct bytes *image);
 /*
- * Decodes a stored meta record. Returns VERSION for a newer format, or CORRUPT.
+ * Decodes a stored struct meta. Returns VERSION for a newer format, or CORRUPT.
  */
 RFS_MUST_USE enum rfs_err meta_decode(struct bytes value, struct meta *meta);
 

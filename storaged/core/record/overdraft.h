@@ -37,8 +37,12 @@ enum overdraft_unit {
 	OVERDRAFT_FILES = 1,
 };
 
-/* Call overdraft_begin() before a session's command runs, and overdraft_book()
- * after the command has succeeded. The label is borrowed in between. */
+/*
+ * Call overdraft_begin() before a session's command runs. `label` is the name
+ * of the session's client. After the command has succeeded, call
+ * overdraft_book(), which records how far the command has exceeded quotas. The
+ * label must stay valid until then.
+ */
 void overdraft_begin(struct apply *a, struct bytes label);
 void overdraft_book(struct apply *a);
 
@@ -52,7 +56,10 @@ RFS_MUST_USE bool overdraft_take(struct apply *a, enum quota_usage_kind kind,
 				 uint64_t number, uint64_t files,
 				 uint64_t bytes);
 
-/* The sum of the quota's debts. */
+/*
+ * Returns the sum of the quota's debts: the amounts by which clients have
+ * exceeded its limit.
+ */
 uint64_t overdraft_sum(struct kv *kv, const struct quota_usage *ledger,
 		       enum overdraft_unit unit);
 

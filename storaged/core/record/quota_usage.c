@@ -211,7 +211,10 @@ static void book(struct apply *a, enum quota_usage_kind kind, uint64_t number,
 	quota_usage_save(a->kv, &ledger);
 }
 
-/* Book the change in the inode's directory quota and in its owner's quota. */
+/*
+ * Replaces the inode's old usage with its new usage, in its directory quota and
+ * in its owner's quota.
+ */
 static void book_inode(struct apply *a, const struct inode *inode,
 		       struct weight old, struct weight now)
 {
@@ -219,8 +222,10 @@ static void book_inode(struct apply *a, const struct inode *inode,
 	book(a, QUOTA_USAGE_USER, inode->uid, inode->ino, old, now);
 }
 
-/* Book an inode's move between two quotas of this kind. `from` may equal
- * `to`. */
+/*
+ * Subtracts an inode's old usage from the quota `from`, and adds its new usage
+ * to the quota `to`. The two may be the same quota.
+ */
 static void book_move(struct apply *a, enum quota_usage_kind kind, uint64_t ino,
 		      uint64_t from, struct weight old, uint64_t to,
 		      struct weight now)

@@ -24,11 +24,11 @@
 #include "storaged/core/apply.h"
 
 /*
- * A command that exceeds a quota may wait until removed ("leaving") files are
- * freed. It waits only if the quota's counters of such files changed within
- * this time. A removed file is freed once the mounts have confirmed that it is
- * not open. A live mount confirms within two seconds; a dead mount delays it
- * much longer.
+ * A removed ("leaving") file counts in its quota until the mounts have
+ * confirmed that it is not open. A live mount confirms within two seconds; a
+ * dead mount delays this much longer. A command that exceeds a quota may wait
+ * for such files. It waits only if the quota's counters of leaving files last
+ * changed at most this long ago.
  */
 #define QUOTA_USAGE_PATIENCE_NS INT64_C(10000000000)
 

@@ -20,9 +20,9 @@
 #define FENCED (UINT64_MAX - 1)
 
 /*
- * Marks inode numbers that COMMAND_HOLD_UNUSED gave to a delegation and that no
- * inode has yet. The delegation's set of numbers contains each of them a second
- * time, with UNUSED_BASE added.
+ * COMMAND_HOLD_UNUSED gives a delegation numbers for new inodes. Until an inode
+ * gets such a number, the delegation's set contains the number twice: once as
+ * it is, and once with UNUSED_BASE added.
  */
 #define UNUSED_BASE (UINT64_C(1) << 62)
 
@@ -126,8 +126,9 @@ bool delegations_in_way(struct kv *kv, uint64_t session,
 }
 
 /*
- * Recalls the delegation, and returns true if it still exists. If it has
- * `guards` set, a->command is recorded as waiting for it.
+ * Recalls the delegation, and returns true if it still exists. With
+ * hold->guards the wait can be long, so a->command is then recorded as waiting
+ * (guards.h).
  */
 static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 {
@@ -154,8 +155,8 @@ static bool claim(struct apply *a, const struct hold_run *run)
 
 /*
  * If the command renames a directory, recalls other sessions' delegations below
- * it that have `guards` set. Returns true if the command must wait for one of
- * them.
+ * that directory. This concerns only delegations that protect their unsent
+ * changes (hold.guards). Returns true if the command must wait for one of them.
  */
 static bool claim_below(struct apply *a)
 {
@@ -467,9 +468,10 @@ void delegations_end_session(struct apply *a, uint64_t session)
 
 	while (a->meta.hold_count && hold_records_next(a->kv, &hold)) {
 		/*
-		 * The holder was ended by force. recall() breaks such a
-		 * delegation once it is overdue. Do that here, because perhaps
-		 * no command will ever ask for its directories.
+		 * An administrator has ended this delegation's session by
+		 * force. recall() breaks the delegation once its holder has
+		 * been silent for too long. Call it here, because perhaps no
+		 * command will ever ask for these directories.
 		 */
 		if (hold.session == FENCED)
 			(void)recall(a, &hold, 0);

@@ -40,8 +40,9 @@
 #define DELEGATIONS_NAMES_MAX 1024u
 
 /*
- * The result's value if COMMAND_HOLD fails with LOCKED only because other
- * sessions have leases on the inodes. The command has recalled those leases.
+ * COMMAND_HOLD returns this in result.value, with the error LOCKED, if only the
+ * leases of other sessions were in its way. The command has recalled those
+ * leases.
  */
 #define DELEGATIONS_LEASED 1u
 
@@ -50,8 +51,8 @@
 #define DELEGATIONS_DIR_MAX 16384u
 
 /*
- * A delegation under which this many changes were made has saved far more time
- * than its recall costs.
+ * After this many changes, a delegation has paid off: it has saved far more
+ * time than its recall costs.
  */
 #define DELEGATIONS_PARTS_PAID 64u
 
@@ -115,17 +116,19 @@ RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
 				       const struct delegations_ask *ask,
 				       bool *recalled);
 
+struct hold_run;
+
 /*
  * Returns true if an inode number in the range *run is delegated to a session
  * other than `session`.
  */
-struct hold_run;
 RFS_MUST_USE bool delegations_in_way(struct kv *kv, uint64_t session,
 				     const struct hold_run *run);
 
+struct hold;
+
 /* Replaces *hold with the next directory delegation; start with number 0.
  * Returns false at the end. */
-struct hold;
 RFS_MUST_USE bool delegations_next(struct kv *kv, struct hold *hold);
 
 /*

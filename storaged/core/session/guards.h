@@ -37,8 +37,9 @@ RFS_MUST_USE enum rfs_err guards_admit(struct apply *a);
 
 /*
  * Decides whether a batch of changes may run although its delegation, `late`,
- * was broken. Returns HELD if `late` itself delays nobody, but overlaps another
- * broken delegation that does. A directory above that other delegation counts
+ * was broken. A broken delegation may "guard" its inodes, so that other
+ * sessions' changes wait. Returns HELD if `late` does not guard, and overlaps
+ * another delegation that does. A directory above that other delegation counts
  * as an overlap.
  */
 RFS_MUST_USE enum rfs_err guards_admit_late(struct apply *a,
@@ -66,7 +67,10 @@ enum rfs_err guards_admit_removals(struct apply *a);
 
 struct guards_waiter {
 	uint64_t session;
-	uint32_t next_item; /* position of guards_next_waiter() in the record */
+	/*
+	 * Index of the session's next recorded wait, for guards_next_waiter().
+	 */
+	uint32_t next_item;
 	uint64_t ino;
 	int64_t since_ts_ns;
 	int64_t tried_ts_ns;

@@ -21,7 +21,11 @@
 #include "storaged/core/tree/namespace.h"
 
 #define RUNS_MAX     (DELEGATIONS_NAMES_MAX + 1)
-#define OLD_RUNS_MAX 128u   /* replaces RUNS_MAX without HOLD_TREE */
+/*
+ * The limit that applies instead of RUNS_MAX if the command lacks the flag
+ * HOLD_TREE.
+ */
+#define OLD_RUNS_MAX 128u
 #define LOOKS_MAX    16384u /* the most names that one walk reads */
 
 static bool has_trait(const struct apply *a, enum hold_trait trait)
@@ -183,7 +187,7 @@ bool hold_dirs_has(struct kv *kv, uint64_t hold, const struct inode *dir)
 	return !reservations_has_foreign_file(kv, dir, 0) && !kv->failed;
 }
 
-/* --- reads of the holder (H16) --- */
+/* --- reads by the mount that has the delegation (H16) --- */
 
 static bool has_named(struct kv *kv, uint64_t hold,
 		      const struct conflicts_query *query)
@@ -229,7 +233,7 @@ bool hold_dirs_cover(struct kv *kv, const struct hold_reader *reader,
 	return true;
 }
 
-/* --- directories ahead (H15) --- */
+/* --- taking further directories in advance (H15) --- */
 
 struct walk {
 	struct apply *a;

@@ -50,13 +50,14 @@ struct hold_reader {
 	uint64_t known_index;
 };
 
+struct conflicts_query;
+
 /*
  * Returns true if this node may answer a read under a delegation at once,
  * without first catching up with the leader (H16). The node must have applied
  * reader->known_index, and the delegation must include every inode that the
  * answer shows.
  */
-struct conflicts_query;
 RFS_MUST_USE bool hold_dirs_cover(struct kv *kv,
 				  const struct hold_reader *reader,
 				  const struct conflicts_query *query);

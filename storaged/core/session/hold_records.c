@@ -23,8 +23,10 @@
 #define WAITS	 32u
 #define OF_FILES 64u
 #define LAPSES	 128u
-#define WHOLE	 YIELDS	  /* the bit's meaning if LAPSES is set */
-#define GUARDS	 OF_FILES /* the bit's meaning if LAPSES is set */
+/* If LAPSES is set, the bit YIELDS stores hold.is_whole instead. */
+#define WHOLE	 YIELDS
+/* If LAPSES is set, the bit OF_FILES stores hold.guards instead. */
+#define GUARDS	 OF_FILES
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)

@@ -27,8 +27,8 @@ struct hold {
 	 */
 	bool of_files;
 	/*
-	 * True if the record is no right, but lists the leased inodes that the
-	 * session waits to change.
+	 * True if the record is neither a delegation nor a lease. It then lists
+	 * the leased inodes that the session waits to change.
 	 */
 	bool waits;
 	bool recalled;
@@ -55,8 +55,11 @@ struct hold {
 	 */
 	bool guards;
 	bool failed;
-	/* The cluster time at which a hold with is_whole began; 0 if it was not
-	 * recorded, as before COMMAND_VERSION_TIMES. */
+	/*
+	 * The cluster time at which the delegation began. It is recorded only
+	 * with is_whole, and only since COMMAND_VERSION_TIMES; otherwise it is
+	 * 0.
+	 */
 	int64_t began_file_ns;
 	/* The inode for which the hold was recalled; 0 means the whole hold. */
 	uint64_t wanted;

@@ -14,7 +14,8 @@
 #include "storaged/core/session/owners.h"
 #include "storaged/core/session/session_record.h"
 
-#define WAITERS_SHOWN_MAX 1024u /* for one delegation */
+/* The most waiting sessions that are listed for one delegation. */
+#define WAITERS_SHOWN_MAX 1024u
 
 static struct holding plain(const struct inode *inode, enum holding_kind kind,
 			    uint64_t session)

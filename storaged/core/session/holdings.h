@@ -43,8 +43,8 @@ struct holdings {
 	void *ctx;
 	uint32_t work; /* count of records read and holdings reported */
 	/*
-	 * Of the lock delegations listed so far, the session that has the last
-	 * one.
+	 * When the listing reaches a file whose locks one session manages
+	 * itself (a lock delegation), it stores that session here.
 	 */
 	uint64_t borrower;
 };

@@ -27,16 +27,17 @@
 #define BEGAN_BYTES 8u
 #define ANY_INODE   0u
 /*
- * Key for another session's change that was allowed to skip the wait for the
- * delegation. Other changes have the key ANY_INODE.
+ * With is_whole, conflicting changes of other sessions are recorded under one
+ * of two pseudo inode numbers. EXCUSED is for a change that was allowed to skip
+ * the wait for the delegation. ANY_INODE is for all others.
  */
 #define EXCUSED		 1u
 #define SEVERAL_SESSIONS UINT64_MAX
 
 /*
- * A new snapshot reports the lost delegations whose changes it may lack. If
- * those changes are refused anyway, it does so only for this long after the
- * loss.
+ * A new snapshot reports each lost delegation whose unsent changes it may lack.
+ * If the cluster would refuse those changes anyway, the delegation is reported
+ * only for this long after its loss.
  */
 #define SPOILED_TOLD_NS (3600 * NS_PER_SEC)
 

@@ -37,8 +37,9 @@ struct lapsed {
 	uint64_t done;
 	int64_t since_ts_ns;
 	/*
-	 * If not OK, the error of the change that followed the `done` applied
-	 * ones. No further changes are accepted.
+	 * `done` counts the changes that were applied under the delegation. If
+	 * the next change failed, this is its error, and no further changes are
+	 * accepted. Otherwise it is OK.
 	 */
 	enum rfs_err failure;
 	/* The label of `session`, padded with zeros. */
@@ -100,8 +101,8 @@ struct lapsed_times {
 };
 
 /*
- * Returns that range for the delegation `number`, whether it is intact or
- * broken.
+ * Returns the allowed range of file times for the delegation `number`, whether
+ * it is intact or broken.
  */
 struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
 				    int64_t now_file_ns);
@@ -151,11 +152,12 @@ void lapsed_note_change(struct apply *a,
 			const struct lapsed_subjects *subjects);
 
 /*
- * Records a->command as a conflict with the delegation `number`, which has
- * is_whole and may still be intact. The cluster then refuses all changes that
- * its holder sends late. Set is_excused if the command should have waited for
- * the delegation but could not. Such a conflict counts only once the session
- * lapsed.guardian has ended.
+ * Records that a->command conflicts with the delegation `number`, which must
+ * have is_whole and may still be intact. The cluster then refuses all changes
+ * that the holder sends after losing the delegation. Set is_excused if the
+ * command should have waited for the delegation but could not. An excused
+ * conflict has no effect while the session that is to send those changes
+ * (lapsed.guardian) exists.
  */
 void lapsed_spoil(struct apply *a, uint64_t number, bool is_excused);
 

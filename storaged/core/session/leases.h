@@ -41,8 +41,9 @@
 
 /*
  * After this time on a mount's CLOCK_MONOTONIC_RAW, all attributes that its
- * kernel has cached under a lease have expired. A time daemon may slew the
- * kernel's timeouts, which uses up to 117 ms of the margin.
+ * kernel has cached under a lease have expired. The kernel measures its
+ * timeouts on a clock that a time daemon may slow down. That uses up to 117 ms
+ * of LEASES_MARGIN_NS.
  */
 #define LEASES_LAPSE_NS (LEASES_TIMEOUT_NS + LEASES_MARGIN_NS)
 
@@ -79,9 +80,11 @@ enum rfs_err leases_take_file(struct apply *a);
  * 0. */
 void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted);
 
-/* Recalls the leases that other sessions have on these inodes. Returns true if
- * there is such a lease. If `yields` is not NULL, *yields is set if one of
- * these leases has hold.yields. */
+/*
+ * Recalls the leases that other sessions have on these inodes. Returns true if
+ * there is such a lease. `yields` may be NULL. *yields is set if one of these
+ * leases gives waiting writers priority over new leases (hold.yields).
+ */
 bool leases_claim(struct apply *a, const struct hold_run *runs, size_t count,
 		  bool *yields);
 

@@ -21,7 +21,10 @@
 #include "storaged/core/apply.h"
 
 #define LOCK_CLAIMS_CHANGES_MAX 256u
-/* A claim also ends if its list needs more locks than this. */
+/*
+ * A claim lists the locks that were granted on its file since the session
+ * expired. The claim ends if that list would grow beyond this length.
+ */
 #define LOCK_CLAIMS_LOCKS_MAX 64u
 
 void lock_claims_add(struct apply *a, uint64_t ino, uint64_t session);

@@ -558,7 +558,10 @@ void locks_erase(struct apply *a, uint64_t ino)
 		for (size_t i = 0; i < record.table.count; i++) {
 			const uint64_t session = record.table.locks[i].session;
 
-			/* One record stands for all locks of a session. */
+			/*
+			 * A session with several locks has only one index
+			 * record, which may be deleted already.
+			 */
 			if (locks_concern(a->kv, session, ino))
 				kv_del(a->kv, key_pair(&key, KEY_LOCKER,
 						       session, ino));
@@ -623,11 +626,13 @@ static enum rfs_err check_heir(struct apply *a)
 }
 
 /*
- * Gives a mount's new session the listed locks of its expired one. The file's
- * present locks are checked too: an earlier successor session may still have
- * locks, which the claim (lock_claims.h) does not list. A memory mapping may
- * have been changed without a lock. Its mount then gets its lock delegation
- * back until it has written those changes (F21).
+ * Gives a mount's new session the listed locks of its expired session. The
+ * claim (lock_claims.h) does not list locks that an earlier new session of the
+ * mount got back. So the file's present locks are checked too.
+ *
+ * A program may have changed a memory mapping of the file without a lock. The
+ * mount then gets its lock delegation back, until it has written those changes
+ * (F21).
  */
 static enum rfs_err reclaim(struct apply *a, struct locktable *listed)
 {

@@ -32,7 +32,8 @@ void orphan_acks_remove(struct apply *a, uint64_t session);
 /*
  * Applies COMMAND_SETTLE: the session acknowledges all removals of files up to
  * a log index. Returns NO_SESSION if the session has ended. Returns INVALID if
- * it is no tracking session, or if the index is not before this entry.
+ * orphan_acks_add() was not called for the session, or if the index is not
+ * before this entry.
  */
 enum rfs_err orphan_acks_settle(struct apply *a);
 /*

@@ -54,7 +54,7 @@ void orphans_pin(struct apply *a, struct inode *inode);
  */
 enum rfs_err orphans_release(struct apply *a);
 
-/* Removes all pins of a session that ends. */
+/* Removes all records of open files (pins) of a session that ends. */
 void orphans_end_session(struct apply *a, uint64_t session);
 
 /*

@@ -13,12 +13,12 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
 
-/* --- holds in a tree with quotas --- */
+/* --- which directories may be delegated while quotas exist --- */
 
 /*
  * Returns true while existing files are still being added to some quota's
- * usage. No delegation is granted then, because this raises usage without a
- * check and moves inodes to other quotas.
+ * usage. No delegation is granted then, because that counting raises the usage
+ * without checking the limit, and moves inodes to other quotas.
  */
 static bool is_counting(const struct apply *a)
 {
@@ -172,9 +172,9 @@ enum rfs_err reservations_make(struct apply *a)
 /* --- paying --- */
 
 /*
- * Loads the amount's quota into *ledger, and zeroes amount->files or ->bytes if
- * the quota has no such limit. Returns false if nothing is left to subtract
- * from the reservation.
+ * Loads the quota that *amount names into *ledger. Sets amount->files to 0 if
+ * that quota does not limit files, and likewise amount->bytes. Returns false if
+ * the quota does not exist, or if both amounts are now 0.
  */
 static bool limit(struct kv *kv, struct reservation *amount,
 		  struct quota_usage *ledger)

@@ -394,8 +394,11 @@ enum rfs_err sessions_end(struct apply *a)
 	return err;
 }
 
-/* Returns the log index of the session's last command, or of its opening. Only
- * a later command removes an answer, so the last answer is always recorded. */
+/*
+ * Returns the log index of the session's last command, or of its opening if it
+ * sent none. The index is taken from the recorded answers. The last answer is
+ * always among them, because only a later command can delete it.
+ */
 static uint64_t last_index_of(struct kv *kv, uint64_t session)
 {
 	struct machine_result answer;

@@ -40,17 +40,18 @@ enum rfs_err sessions_close(struct apply *a);
 enum rfs_err sessions_expire(struct apply *a);
 
 /*
- * Applies COMMAND_KEEP_ALIVE, which lists several sessions. It renews each, or
- * records which removed files it has acknowledged.
+ * Applies COMMAND_KEEP_ALIVE, which lists several sessions, each with a log
+ * index. If that index is 0, the session is renewed. Otherwise the session
+ * acknowledges the removals of files up to that index (orphan_acks.h).
  */
 enum rfs_err sessions_keep_alive(struct apply *a);
 
 /*
- * These apply COMMAND_END_SESSION, _END_OVERDUE and its later forms. A session
- * ends at once. Its recorded answers and its records of open files (pins) are
- * removed in steps, by this log entry and later ones. Each step has a budget of
- * work. An answer, or a pin of a file that stays, costs 1; a pin whose file is
- * deleted costs more (orphans.h).
+ * These apply COMMAND_END_SESSION, COMMAND_END_OVERDUE and the newer variants
+ * of the latter. A session ends at once. Its recorded answers and its records
+ * of open files (pins) are removed in steps, by this log entry and later ones.
+ * Each step has a budget of work. Removing an answer or a pin costs 1, and more
+ * if the pin's file is then deleted (orphans.h).
  */
 #define SESSIONS_OVERDUE_MAX 64u
 #define SESSIONS_REAP_BUSY   64u

@@ -41,8 +41,9 @@ static uint64_t take_tag(struct apply *a)
 }
 
 /*
- * Returns the time that users see for this log entry. That is cluster time, or
- * the log's own time while era_ns is 0 (moment.h).
+ * Returns the time that users see for this log entry. That is cluster time.
+ * Only a cluster that has not yet applied COMMAND_DATE_MOMENTS (era_ns is 0)
+ * uses the log's internal time (moment.h).
  */
 static int64_t time_ns(const struct apply *a)
 {
@@ -114,9 +115,10 @@ static void set_due(struct apply *a, int64_t after_ns)
 
 /*
  * Saves the state of the tree (a moment) at the end of an interval of the
- * retention window. The offset between log time and cluster time may have
- * changed since due_ns was computed, so due_ns can lie in the future. An
- * earlier log time is then used; only the order of the moments matters.
+ * retention window. The moment normally gets the planned log time, due_ns. But
+ * due_ns can lie in the future, if the offset between log time and cluster time
+ * has changed. The moment then gets an earlier log time; only the order of the
+ * moments matters.
  */
 static void end_step(struct apply *a, int64_t unslewed_ns)
 {
@@ -238,11 +240,11 @@ static void expire_undo_point(struct apply *a)
 }
 
 /*
- * Returns the log time after which the oldest saved state (moment), at
- * first_ns, leaves the retention window; 0 if that is not known yet. The moment
- * after it must be as old as the window is long, by two clocks. Log time is
- * checked so that a step of cluster time ends nothing early. Cluster time is
- * checked because it may run more slowly.
+ * The oldest saved state (moment) of the retention window is at first_ns.
+ * Returns the log time after which it expires, or 0 if that is not known yet.
+ * It expires when the next moment has reached the age window_ns, both by log
+ * time and by cluster time. Log time is checked so that a step of cluster time
+ * ends nothing early. Cluster time is checked because it may run more slowly.
  */
 static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 			 int64_t first_ns)
@@ -449,10 +451,10 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 }
 
 /*
- * Sets whether the retention window is the default one or an administrator's.
- * Users can read only their own files in the default window. Its existing
- * states keep that limit until they expire, so a change opens them to no
- * further readers.
+ * Records whether the retention window is the cluster's default, or was set by
+ * an administrator. In the past states of the default window, users can read
+ * only their own files. Those states keep this restriction until they expire,
+ * even if an administrator sets another window.
  */
 static void set_kind(struct apply *a, bool is_default)
 {
@@ -522,9 +524,10 @@ enum rfs_err history_forget(struct apply *a)
 }
 
 /*
- * Removes the saved state (moment) at ts_ns from the retention window. Requests
- * for its times then get the moment at older_ns. That moment must know when the
- * tree first changed after it, or its answers would wrongly count as exact
+ * Removes the saved state (moment) at ts_ns from the retention window. A
+ * request for that time then gets the previous moment, at older_ns. So the
+ * previous moment takes over the time of the next change, if it has none.
+ * Otherwise such a request would wrongly be told that its answer is exact
  * (V14).
  */
 static bool thin_out(struct apply *a, int64_t older_ns, int64_t ts_ns)
@@ -600,9 +603,9 @@ bool history_is_clearing(struct kv *kv, const struct meta *meta)
 
 /*
  * Returns the log time at which the retention window needs a log entry to drop
- * its oldest state; 0 for never. The default window asks for no future entry,
- * so that an idle cluster writes nothing. It ages only with entries that come
- * for other reasons (V13).
+ * its oldest state; 0 for never. If no administrator has set the window, it
+ * asks for no future entry, so that an idle cluster writes nothing. Its states
+ * then expire only when entries come for other reasons (V13).
  */
 static int64_t window_work_ns(struct kv *kv, const struct meta *meta)
 {

@@ -24,14 +24,17 @@
 #include "storaged/core/snapshot/undo.h"
 
 #define HISTORY_SNAPSHOTS_MAX 65536u
-/* The limit for the window's length divided by its step. */
+/*
+ * The most intervals that the retention window may have. One past state can be
+ * saved in each.
+ */
 #define HISTORY_STEPS_MAX     3000000
 #define HISTORY_STEP_MIN_NS   INT64_C(100000000)
 
 /*
- * The most ended past states (moments), and saved old values of them, that one
- * log entry clears away. BUSY is for an entry with a command, and IDLE for one
- * without.
+ * After a past state (moment) has expired, its saved old values are cleared
+ * away in steps. These are the most states, and the most values, that one log
+ * entry handles. BUSY is for an entry with a command, and IDLE for one without.
  */
 #define HISTORY_REAP_BUSY 32u
 #define HISTORY_REAP_IDLE 256u
@@ -90,8 +93,9 @@ enum rfs_err history_undo_point(struct apply *a);
 /*
  * Returns true if COMMAND_THIN_WINDOW may drop this past state (moment) from
  * the middle of the retention window. Dropping a moment with a name would free
- * nothing. A moment at a step of cluster time stays, and so does one from
- * before the clock was last set back. Both show that a time is in doubt (V6).
+ * nothing. A moment that records a step of cluster time stays, and so does one
+ * from before the clock was last set back. A search by time needs these to warn
+ * the user that the clock has jumped (V6).
  */
 static inline bool history_may_thin(const struct meta *meta,
 				    const struct moment *moment)

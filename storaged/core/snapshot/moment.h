@@ -34,12 +34,15 @@ struct moment {
 	 * step; otherwise 0. */
 	int64_t stepped_from_ns;
 	/*
-	 * How far cluster time was from the correct time while it was being
-	 * slewed towards it; 0 if it was not.
+	 * If cluster time was being slewed at this moment: the error that still
+	 * had to be corrected. Otherwise 0.
 	 */
 	int64_t unslewed_ns;
-	/* Cluster time of the first change after this moment; 0 if there was no
-	 * change, or no window at that time. */
+	/*
+	 * Cluster time of the first change of the tree after this moment. It is
+	 * 0 if there was no change, or if the retention window was turned off
+	 * then.
+	 */
 	int64_t changed_ns;
 	/*
 	 * For an undo point, which is a temporary snapshot: the log time at

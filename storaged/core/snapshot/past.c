@@ -34,14 +34,16 @@ static bool is_in_walk(const struct past *past, struct bytes key)
 }
 
 /*
- * Finds the next key that has an undo record, a saved old value. `passed` keys
- * were just skipped one by one.
+ * Finds the next key that has an undo record, a saved old value. `passed` is
+ * the number of keys that the caller has just skipped one by one.
  *
  * Many names may have been removed before the past state that is being read.
  * undo_seek_since() skips them all at once, but its cost grows with the number
- * of later states. So it is tried each time `passed` has doubled, and the
- * cheaper way sets the cost. Extents are always skipped one by one, because the
- * result of COMMAND_COPY depends on their count and must not change (F4).
+ * of later states. So it is tried each time `passed` has doubled, with `passed`
+ * as its limit. The total cost is then close to that of the cheaper method.
+ *
+ * Extents are always skipped one by one. The result of COMMAND_COPY depends on
+ * how many were skipped, and must not change (F4).
  */
 static enum rfs_err next_saved(struct past *past, struct bytes from,
 			       uint64_t passed, struct bytes *key)
@@ -108,10 +110,10 @@ static bool pass(struct past *past, struct bytes key)
 	if (!key_is_any_pair(key, KEY_COOKIE, &dir, &cookie))
 		return true;
 	/*
-	 * This directory entry is newer than the past state. Readdir cookies
-	 * rise with the log index in their low bits, so the following entries
-	 * are newer too. Skip all cookies with the same high bits, which hold
-	 * the position in a batch.
+	 * This directory entry is newer than the past state. A readdir cookie
+	 * has the command's position in its batch in the high bits, and the log
+	 * index in the low bits. So the following entries with the same high
+	 * bits are newer too. Skip them all.
 	 */
 	if (undo_is_newer(key, &past->moment))
 		go_after(past, key_pair(&last, KEY_COOKIE, dir,
@@ -168,9 +170,10 @@ struct kv *past_enter(struct past *past, struct kv *present,
 
 	lift_limits(past);
 	/*
-	 * In a private state, users can read only their own files. That applies
-	 * to all states from the time of the default retention window, even
-	 * undo points, but not to snapshots.
+	 * In a private state, users can read only their own files. A state is
+	 * private if it was saved while the cluster had its default retention
+	 * period, which no administrator asked for. Snapshots are never
+	 * private, but undo points can be.
 	 */
 	past->is_private =
 		!is_snapshot && history_was_default(meta, moment->ts_ns);

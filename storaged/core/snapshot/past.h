@@ -42,13 +42,14 @@ struct past {
 	struct kv *present;
 	struct moment moment;
 	/*
-	 * True if users may read only what they own, because this state belongs
-	 * to the default retention window (past_access.h).
+	 * True if users may read only what they own. That is so for states that
+	 * the cluster keeps by default, without an administrator's request
+	 * (past_access.h).
 	 */
 	bool is_private;
 	/*
-	 * True if the retention window has dropped this state, so that it ends
-	 * soon.
+	 * True if the retention period no longer includes this state, so that
+	 * it will soon be deleted.
 	 */
 	bool is_forgotten;
 	/* the key at which the walk continues */
@@ -65,12 +66,13 @@ struct past {
 RFS_MUST_USE enum rfs_err past_open(struct past *past, struct kv *present,
 				    uint64_t ino, struct kv **kv);
 
+struct meta;
+
 /*
  * Returns a transaction that shows the tree at past->moment, which the caller
  * has loaded. Unlike past_open(), it reads nothing, and the result must not be
  * used to walk extents.
  */
-struct meta;
 struct kv *past_enter(struct past *past, struct kv *present,
 		      const struct meta *meta);
 

@@ -19,9 +19,9 @@
 #include "storaged/core/snapshot/past.h"
 
 /*
- * Returns true if the user's access to this past state is limited by this
- * file's rules. That is never so for root, the present, a snapshot, or a
- * retention window that an administrator has set.
+ * Returns true if past_access_allow() and past_access_shows() restrict this
+ * user in this past state. That is never so for root, the present, a snapshot,
+ * or a retention window that an administrator has set.
  */
 bool past_access_limits(const struct past *past,
 			const struct command_user *who);

@@ -10,8 +10,9 @@
 #include "storaged/core/snapshot/history.h"
 
 /*
- * The first pass drops a past state if the resulting gap is at most 1/1024 of
- * its age. Each further pass allows a gap four times as large.
+ * The first pass drops a past state if the time between the two neighbouring
+ * states is at most 1/1024 of the newer neighbour's age. Each further pass
+ * allows a gap four times as large.
  */
 #define FINEST_SHIFT 10u
 /*
@@ -203,9 +204,11 @@ static bool judge_next(struct thinning *thinning, struct kv *kv,
 
 /*
  * Starts the next pass, which drops past states more readily. Returns false if
- * there is no such pass. If the oldest state is not the last copy of any
- * deleted file (oldest_worth is 0), the BOLDEST pass is left out. So that state
- * is dropped before gaps exceed a quarter of their age.
+ * there is no such pass.
+ *
+ * oldest_worth counts the deleted files that only the oldest state still shows.
+ * If it is 0, the BOLDEST pass is left out. It is then better to drop the
+ * oldest state than to leave a gap of more than a quarter of a state's age.
  */
 static bool begin_bolder_pass(struct thinning *thinning)
 {

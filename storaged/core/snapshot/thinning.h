@@ -32,8 +32,9 @@ struct thinning {
 	 */
 	uint64_t much_bytes;
 	/*
-	 * If true, keep every past state that has "worth": that alone shows the
-	 * last version of a deleted file.
+	 * If true, a past state is never dropped if it is the only one that
+	 * shows the last version of some deleted file. The number of such files
+	 * is the state's "worth".
 	 */
 	bool spares_worth;
 
@@ -51,8 +52,8 @@ struct thinning {
 	 */
 	int64_t second_ns;
 	/*
-	 * This pass drops a state only if it alone shows at most this many
-	 * deleted files.
+	 * This pass drops a state only if at most this many deleted files would
+	 * be lost with it.
 	 */
 	uint32_t allowed_worth;
 	/*
@@ -120,8 +121,9 @@ bool thinning_is_last(struct kv *kv, const struct meta *meta);
 bool thinning_has_past(struct kv *kv, const struct meta *meta);
 
 /*
- * Returns a new start for the retention window, as a log time. It drops about
- * the oldest quarter, and at least one past state.
+ * Returns a later start for the retention window, as a log time. With that
+ * start, the window loses about its oldest quarter, and at least one past
+ * state.
  */
 int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta);
 

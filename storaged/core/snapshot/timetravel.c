@@ -18,8 +18,8 @@ struct search {
 	 */
 	int64_t first_ts_ns;
 	/*
-	 * True if cluster time has not reached question->at_ns since it was
-	 * last set back.
+	 * True if question->at_ns is still in the future by the present cluster
+	 * time.
 	 */
 	bool is_ahead;
 	bool is_found;
@@ -89,8 +89,9 @@ void timetravel_doubt(struct timetravel_answer *answer,
 
 /*
  * Returns true if the saved state answer->moment is in the retention window and
- * covers the time that was asked for. If cluster time stepped over that time,
- * the answer gets a doubt, and may move to the state saved at the step.
+ * covers the time that was asked for. If cluster time jumped over that time,
+ * the answer is marked as doubtful. answer->moment may then be replaced with
+ * the state that was saved at the jump.
  */
 static bool stands_for(struct search *s, struct timetravel_answer *answer)
 {
@@ -121,10 +122,11 @@ static bool stands_for(struct search *s, struct timetravel_answer *answer)
 }
 
 /*
- * `moment` dates from before cluster time was set back to s->to_ns. Returns
- * true if that period has a change dated between s->to_ns and the time that was
- * asked for. Otherwise the user cannot have taken that time from a file or log
- * entry of that period.
+ * Cluster time was set back to s->to_ns, so the time that was asked for may
+ * have occurred twice. `moment` is from before that step. Returns true if the
+ * user may mean this earlier occurrence. That requires a change before the step
+ * whose date lies between s->to_ns and the requested time. Otherwise no file or
+ * log entry from before the step shows such a time.
  */
 static bool competes(const struct search *s, const struct moment *moment)
 {

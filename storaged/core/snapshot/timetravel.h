@@ -16,9 +16,10 @@
 #include "storaged/core/snapshot/moment.h"
 
 /*
- * Older saved states are dated by log time, and newer ones by cluster time, so
- * a time can match one of each. If the two scales differ by at most this much,
- * the older state wins.
+ * Earlier releases dated saved states by the log's internal time. Now they are
+ * dated by cluster time. So a requested time can match one state of each kind.
+ * If the two clocks differ by at most this much, the earlier release's state is
+ * chosen.
  */
 #define TIMETRAVEL_OVERLAP_NS (3600 * NS_PER_SEC)
 /*
@@ -49,8 +50,8 @@ struct timetravel_question {
 struct timetravel_answer {
 	struct moment moment;
 	/*
-	 * The state that was found may lack the changes of this long before
-	 * at_ns; 0 if it lacks none.
+	 * The state that was found may lack the changes from the last behind_ns
+	 * before at_ns. It is 0 if the state lacks no change.
 	 */
 	int64_t behind_ns;
 	enum timetravel_doubt doubt;
@@ -75,8 +76,10 @@ timetravel_find(struct kv *kv, const struct meta *meta,
 void timetravel_doubt(struct timetravel_answer *answer,
 		      enum timetravel_doubt doubt, int64_t offset_ns);
 
-/* Returns the earliest cluster time in the window, or 0 if there is no
- * window. */
+/*
+ * Returns the earliest cluster time for which the retention window has a past
+ * state, or 0 if the window is turned off.
+ */
 int64_t timetravel_oldest_ns(struct kv *kv, const struct meta *meta);
 
 #endif

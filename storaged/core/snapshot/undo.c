@@ -296,9 +296,10 @@ static uint64_t stored_bytes(struct bytes key, struct bytes image)
 }
 
 /*
- * Saves `image` as the old value of the key for this past state. If the state
- * has no name, the size is added to *record_bytes, the total of the default
- * retention window. record_bytes may be NULL.
+ * Saves `image` as the old value of the key for this past state. *record_bytes
+ * is the total size of the values that are saved only for the default retention
+ * period. It grows unless the state has a name, as a snapshot does.
+ * record_bytes may be NULL.
  */
 static void add(struct kv *kv, struct bytes key, const struct moment *moment,
 		struct bytes image, uint64_t *record_bytes)

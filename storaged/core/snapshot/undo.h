@@ -30,8 +30,9 @@ struct undo_writer {
 	struct kv *below;
 	bool keeps_quotas;
 	/*
-	 * Points to the total size of the default retention window's saved
-	 * values, which each save increases. NULL without a default window.
+	 * Points to a counter of the saved bytes, which each save increases. It
+	 * is NULL unless the cluster keeps past states for its default period
+	 * (history_is_default()).
 	 */
 	uint64_t *record_bytes;
 	bool tree_changed;

@@ -88,8 +88,8 @@ struct unshared {
 	struct table chunks;
 	struct table sums;
 	/*
-	 * Of the bytes counted for WINDOW, those in chunks that are stored
-	 * inline.
+	 * The part of the sum for WINDOW that is in inline chunks, whose data
+	 * is stored in the log entry.
 	 */
 	uint64_t inline_bytes;
 	uint32_t use_count, uses_max;
@@ -134,9 +134,11 @@ static int use_order(const void *left, const void *right)
 }
 
 /*
- * Several owners (snapshots, or the present) use this chunk. Adds each byte
- * range that only one owner uses to that owner's sum. `far` is the use that
- * reaches furthest so far. Uses of other owners reach to rival_to, so the bytes
+ * Several owners (snapshots, or the present) use this chunk. If only one owner
+ * uses a range of bytes, adds that range to the owner's sum.
+ *
+ * The loop visits the uses by their start. Of those seen so far, `far` ends
+ * last, and the uses of other owners end at rival_to or earlier. So the bytes
  * from rival_to to far.to have one owner.
  */
 static void credit_parts(struct unshared *u, struct chunk *chunk)
@@ -357,8 +359,9 @@ static bool shows(const struct moment *moment, uint64_t map, int64_t after_ns)
 
 /*
  * Returns the log time of the only snapshot that shows this saved extent, or
- * else WINDOW, SHARED or NOBODY. A saved value is visible in the past states
- * after the key's previous saved value, up to its own time (V1).
+ * else WINDOW, SHARED or NOBODY. A past state shows a saved value if the state
+ * is not newer than that value, but is newer than the key's previous saved
+ * value (V1).
  */
 static int64_t owner_of(struct unshared *u, struct kv *kv,
 			const struct undo_extent *saved)

@@ -37,7 +37,10 @@ RFS_MUST_USE enum rfs_err unshared_step(struct unshared *u, struct kv *kv);
 uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns);
 
 uint64_t unshared_window_bytes(const struct unshared *u);
-/* Returns the part of unshared_window_bytes() that is in inline chunks. */
+/*
+ * Returns the part of unshared_window_bytes() that is in inline chunks: small
+ * pieces of data that came inside their log entry.
+ */
 uint64_t unshared_window_inline_bytes(const struct unshared *u);
 
 /* Returns true if the walk used a sample, or noticed that a chunk changed

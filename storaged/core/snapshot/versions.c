@@ -163,9 +163,8 @@ static void open_tree(struct search *s, int64_t ts_ns, struct tree *tree)
 
 /*
  * Opens the last snapshot or state of the retention window at or before ts_ns.
- * Returns false if there is none. A window that was turned off can leave
- * millions of other states that are not deleted yet, so a binary search skips
- * them.
+ * Returns false if there is none. After the window was turned off, millions of
+ * its states may still await deletion. A binary search skips them.
  */
 static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 {
@@ -210,7 +209,7 @@ static int64_t same_until_ns(struct search *s, const struct tree *tree,
 /*
  * Returns true if a user who asks for moment->time_ns gets this very past
  * state. That can fail after a step of the clock. `next` is the following
- * state, or NULL if it is not open.
+ * state, or NULL if the caller has not loaded it.
  */
 static bool is_found_by_time(struct search *s, const struct moment *moment,
 			     const struct tree *next)
@@ -271,8 +270,9 @@ static bool may(struct search *s, struct tree *tree, const struct inode *dir,
 }
 
 /*
- * Returns true if the user may see this name. The default retention window
- * hides some names even in a directory that the user may list (past_access.h).
+ * Returns true if the user may see this name. In past states that the cluster
+ * keeps by default, some names are hidden even from a user who may list the
+ * directory (past_access.h).
  */
 static bool sees_name(struct search *s, struct tree *tree, uint64_t dir_ino,
 		      struct bytes name, uint64_t ino)
@@ -332,9 +332,11 @@ static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 }
 
 /*
- * Sets the times between which a version of a file ended; `last` is the last
- * state that shows it. `witness` is an inode that this end must have changed,
- * or 0. Its ctime in `next` is a closer bound than the time of `next` itself.
+ * Sets the two times between which a version of a file ended. `last` is the
+ * last state that shows the version, and `next` the state after it. `witness`
+ * is 0, or an inode whose ctime changed when the version ended, such as the
+ * directory of a deleted file. That ctime is a closer bound than the time of
+ * `next`.
  */
 static void date_end(struct search *s, const struct tree *last,
 		     struct tree *next, uint64_t witness,
@@ -523,9 +525,10 @@ static bool offer_snapshot(struct search *s, struct bytes path,
 }
 
 /*
- * Reports one version of a file, which the past states after since_ns show, up
- * to `last`. `last` is the present if no past state shows the version. `heir`
- * is what the next tree has at the path, or NULL if the version is current.
+ * Reports one version of a file. The past states in (since_ns, last->ts_ns]
+ * show this version. If only the present shows it, `last` is the present.
+ * `heir` is what the tree `next` has at the path, or NULL if the version is
+ * current.
  */
 static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 			 struct tree *last, struct tree *next,
@@ -855,13 +858,14 @@ static bool is_entry_of_file(struct kv *kv, struct bytes value)
 }
 
 /*
- * Returns the log time up to which the directory entry at w->cookie always
- * names some file, starting at its saved old value `record`. The result is
- * NOW_NS if it still does, and 0 if not even `record` names a file.
+ * `record` is a saved old value of the directory entry at w->cookie. Returns
+ * the log time up to which this entry names some file without a break, starting
+ * at `record`. The result is NOW_NS if it still does, and 0 if `record` names
+ * no file.
  *
  * An editor's save replaces the file in an entry, which is no deletion. Such
- * changes are the most frequent, and this lets the caller skip them without
- * opening each past state.
+ * changes are the most frequent, and the result lets the caller skip them
+ * without opening each past state.
  */
 static int64_t has_files_until_ns(struct walk *w, uint64_t dir,
 				  struct undo_record record)

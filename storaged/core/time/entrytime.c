@@ -80,9 +80,10 @@ void entrytime_follow(struct meta *meta, const struct machine_entry *entry)
 }
 
 /*
- * The clock offset may follow a piecewise linear function, time->line. The
- * remaining correction is then what that function gains up to its last bend,
- * minus what its final rate would gain in the same time.
+ * The offset of cluster time may follow a piecewise linear function,
+ * time->line. Its last segment has the long-term rate, and the earlier segments
+ * slew. The remaining correction is the function's change from now to the start
+ * of the last segment, minus the part that is due to the long-term rate.
  */
 int64_t entrytime_unslewed_ns(const struct filetime *time)
 {

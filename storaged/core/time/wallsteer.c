@@ -12,9 +12,9 @@
 
 /*
  * The largest frequency correction that an ordinary oscillator needs. It is
- * half of the normal range of rates (the band around 0), so that a slew always
- * fits on top. An oscillator beyond it may need a "turn", an immediate change
- * of the rate.
+ * half of the largest normal rate, so that a slew can always be added to it. A
+ * worse oscillator may need a change of rate that is not announced ahead (a
+ * "turn").
  */
 #define CRUISE_ORDINARY_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
 #define CRUISE_MAX_PPB	    (SHIFTLINE_STEEPEST_PPB / 2)
@@ -75,10 +75,10 @@ static bool has_own(const struct wallsteer_round *round)
 }
 
 /*
- * `most` is the range of clock offsets that the majority of nodes supports.
- * Returns the leader's own reading of UTC instead, because it has no error from
- * a round trip. Returns `most` if the majority contradicts that reading, or
- * disagrees within itself.
+ * `most` is the range of clock offsets that the majority of nodes supports. If
+ * the leader has its own reading of UTC, returns that reading, because it has
+ * no error from a round trip. Returns `most` if there is no such reading, if
+ * the majority contradicts it, or if the majority's clocks are far apart.
  */
 static struct interval narrow(const struct wallsteer_round *round,
 			      struct interval most)
@@ -232,9 +232,9 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 /* --- orders: log commands that correct cluster time --- */
 
 /*
- * Returns a clock correction (order) that keeps the long-term rate of `line`.
- * Its slew has zero length. The slew's rate only encodes `word`, which says
- * whether an administrator has set the date.
+ * Returns a clock correction (order) that keeps the long-term rate of `line`
+ * and does not slew. The otherwise unused field slew_ppb encodes `word`, which
+ * says whether an administrator has set the date.
  */
 static struct filetime_order marking(const struct shiftline *line,
 				     enum filetime_move move,
@@ -279,9 +279,9 @@ bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
 /*
  * Fills *order with a step of cluster time if the error is too large to slew;
  * otherwise returns false. `most` is the range of offsets that the majority of
- * clocks supports. A step forward goes to its low end, because a clock that is
- * late can be repaired by another step forward. A step back does the same,
- * unless the clocks disagree widely.
+ * clocks supports. A step goes to the low end of `most`, because a clock that
+ * is late can be repaired by another step forward. Only a step back goes to the
+ * high end, and only if the clocks disagree widely.
  */
 static bool order_step(const struct wallvote_verdict *verdict,
 		       struct interval most, int64_t shift_ns,
@@ -385,10 +385,13 @@ static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 }
 
 /*
- * Returns true if cluster time needs no new correction. A fast slew misses its
- * aim by the delay of its log entry, so it is corrected only near its end. Once
- * a fast slew has ended, a new correction must remove it from `line`, because
- * time followers of earlier releases cannot read it.
+ * Returns true if cluster time needs no new correction.
+ *
+ * A fast slew always misses its aim a little, because its log entry takes time
+ * to commit. So the allowed error is larger while much of that slew remains.
+ * Once a fast slew has ended, a new correction must replace it in `line`.
+ * Earlier releases that follow cluster time cannot read a line with such a
+ * rate.
  */
 static bool is_on_course(const struct course *c, int64_t after_ns)
 {
@@ -409,7 +412,8 @@ static bool is_on_course(const struct course *c, int64_t after_ns)
 /*
  * Returns true if the rate of cluster time must change at once (a "turn"),
  * instead of being announced ahead. Programs that read cluster time see a turn
- * as a disruption. So without a time reference, a turn is used only for an
+ * as a disruption. With an external time reference they read that reference
+ * instead, so a turn does no harm. Without one, a turn is used only for an
  * unusual oscillator that an announced change cannot correct.
  */
 static bool needs_turn(const struct wallsteer_round *round,

@@ -90,9 +90,10 @@ struct wallsteer_pace {
 };
 
 /*
- * Adds a measurement of the rate: at the raw time raw_ns, log time was within
- * `stamp`. Every node calls this with readings of its own clock. `line` is the
- * offset from log time to cluster time for the epoch of those readings.
+ * Adds a measurement of the rate. When this node's CLOCK_MONOTONIC_RAW read
+ * raw_ns, the log's internal time was within `stamp`. Every node calls this
+ * with its own readings. `line` gives the offset from log time to cluster time;
+ * it must belong to the clock epoch `epoch`.
  */
 void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
 			uint32_t disruptions, int64_t raw_ns,

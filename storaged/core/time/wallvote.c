@@ -24,9 +24,10 @@ static bool is_within(int64_t a_ns, int64_t b_ns, int64_t room_ns)
 
 /*
  * Returns the time that this node submits as its reading of UTC, or 0 if it has
- * none. A host whose wall clock is steered to UTC submits that clock in two
- * cases: while its reference is lost (holdover), and after a jump of UTC that
- * the host has not followed. So cluster time jumps only when the host does.
+ * none. Normally that is the time of its reference. A host whose wall clock is
+ * steered to UTC submits the wall clock instead in two cases. Either the
+ * reference is lost (holdover), or the reference has jumped and the wall clock
+ * has not followed. So cluster time jumps only when the host's clock does.
  */
 static int64_t utc_answer_ns(const struct wallvote_host *host)
 {
@@ -44,9 +45,9 @@ static int64_t utc_answer_ns(const struct wallvote_host *host)
 /*
  * Returns true if the wall clock may vote in place of a configured time
  * reference that does not answer. Normally it may not: cluster time that has
- * once followed UTC is better than a wall clock that nothing corrects. But a
- * steered clock was right until the shutdown, and has counted the time without
- * power.
+ * once followed UTC is better than a wall clock that nothing corrects. One
+ * exception is a wall clock that was steered until the host shut down. That
+ * clock was right then, and has kept running while the power was off.
  */
 static bool may_stand_in(const struct wallvote_host *host)
 {
@@ -128,7 +129,8 @@ static bool reads_utc(const struct count *c, const struct wallvote *vote)
 
 /*
  * Returns true if the voter's clock agrees with the date that the administrator
- * gave the cluster. A clock that was set by hand after that may be less exact.
+ * gave the cluster. If the voter's clock was itself set by hand after that, a
+ * larger difference still counts as agreement.
  */
 static bool shows_word(const struct count *c, const struct wallvote *vote)
 {

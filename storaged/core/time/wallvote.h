@@ -36,7 +36,11 @@ struct wallvote_host {
 	 * it. */
 	int64_t own_ns;
 	enum evidence_worth worth;
-	bool steers;	    /* the option discipline_system_clock */
+	/*
+	 * True if timesyncd steers this host's wall clock (the option
+	 * discipline_system_clock).
+	 */
+	bool steers;
 	bool follows_utc;   /* the clock is steered to UTC, also in holdover */
 	bool follows_files; /* own_ns is steered to cluster time */
 	bool has_reference;
@@ -73,9 +77,10 @@ struct wallvote_round {
 	uint32_t voter_count;
 	int64_t ts_ns; /* log time at which the round began */
 	/*
-	 * After a cold start, cluster time jumps by the guessed downtime. This
-	 * is the offset from log time to cluster time without that jump, until
-	 * a majority has confirmed the jump. Otherwise INT64_MAX.
+	 * After a cold start, cluster time jumps by the guessed downtime. Until
+	 * a majority has confirmed that jump, this field has the offset from
+	 * log time to cluster time from before the jump. Otherwise it is
+	 * INT64_MAX.
 	 */
 	int64_t past_shift_ns;
 };
@@ -96,7 +101,8 @@ struct wallvote_verdict {
 	int64_t slewed_ns;
 	/*
 	 * True if the date that the administrator set still overrides the
-	 * clocks. `most` is then from weaker evidence.
+	 * hosts' clocks. `most` then comes from those clocks, and must not be
+	 * used to correct cluster time.
 	 */
 	bool is_held;
 	bool confirms; /* A majority confirms that cluster time is not ahead. */

@@ -21,8 +21,8 @@
 #define XATTRS_MAX	 64u
 #define XATTRS_MAX_BYTES 8192u
 /*
- * The most extents from other times that the search for a source file's extents
- * may skip.
+ * The search for a source file's extents must skip those that did not exist in
+ * the source's snapshot. This is the most that it may skip.
  */
 #define PASSES_MAX 2048u
 

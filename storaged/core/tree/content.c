@@ -16,8 +16,8 @@
 #include "storaged/core/session/leases.h"
 
 /*
- * The most extents from other times that a copy from a snapshot or other past
- * state may skip.
+ * A copy from a snapshot or other past state must skip the extents that did not
+ * exist in that state. This is the most that it may skip.
  */
 #define PASSES_MAX 16384u
 
@@ -233,10 +233,11 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 }
 
 /*
- * Returns true if the write may use the time at which the mount accepted it,
- * because an outage has delayed it. This needs no file delegation. Others may
- * have read the file meanwhile, so that time must be later than the ctime: the
- * write must still change the file's times.
+ * Returns true if an outage has delayed the write, and the file may get the
+ * time at which the mount accepted the write. This is allowed even without a
+ * file delegation. That time must be later than the file's ctime. Other clients
+ * may have read the file meanwhile, and they notice the write only if the
+ * file's times change.
  */
 static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 {
@@ -248,9 +249,10 @@ static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 
 /*
  * Returns true if the file gets the mtime that the write command carries,
- * instead of the time of the commit. Programs may have seen that mtime already,
- * so it must not change (Q4). They can see it only under a file delegation,
- * which an outage may have ended since.
+ * instead of the time of the commit. A mount that has the file for itself (a
+ * file delegation) shows that mtime to programs before the commit, so it must
+ * not change (Q4). An outage may have ended the delegation since;
+ * is_late_stamp() covers that case.
  */
 static bool has_stamp(struct apply *a, const struct inode *inode)
 {
@@ -417,10 +419,10 @@ static bool overlaps(const struct command *command, uint64_t bytes)
 }
 
 /*
- * Call this when the search for a past file's extents has reached its limit.
- * Shortens *range to the part that is certain: the extents that were found, or
- * else a hole that no later extent can reach. Returns NOTSUP if nothing is
- * certain.
+ * Call this when the search for a past file's extents has stopped at its limit
+ * of work. Shortens *range to the part whose content is known. That part ends
+ * with the last extent that was found. If none was found, it is a hole that
+ * ends before any later extent can begin. Returns NOTSUP if no part is known.
  */
 static enum rfs_err keep_known(const struct past *past,
 			       const struct inode *source,

@@ -30,8 +30,9 @@ enum rfs_err content_fallocate(struct apply *a);
 /*
  * Applies COMMAND_COPY, as for copy_file_range(2). Returns INVALID if the
  * ranges overlap in one file; FBIG; or DQUOT. Returns NOTSUP if the source is a
- * past version, and too many extents were written over its next MiB since. The
- * caller then has to copy by reading and writing.
+ * past version whose extents take too long to find. That happens if the first
+ * MiB to copy was since overwritten in very many pieces. The caller then has to
+ * copy by reading and writing.
  */
 enum rfs_err content_copy(struct apply *a);
 

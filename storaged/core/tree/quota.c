@@ -508,10 +508,10 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 	const uint64_t bytes = quota_usage_bytes(&a->meta, inode);
 
 	/*
-	 * Check the new owner's quota. It may be exceeded only by a change
-	 * under a directory delegation (a->hold). Otherwise the mount has
-	 * reported only the data of a WRITE_SET as done, and not the change of
-	 * owner.
+	 * Check the new owner's quota. A change may exceed a quota only if a
+	 * mount has already reported it as done. For a change of owner, that
+	 * happens only under a directory delegation (a->hold). In a WRITE_SET
+	 * without a delegation, only the data was reported as done.
 	 */
 	return a->hold != 0 ? ask(a, 0, command->uid, 1, bytes)
 			    : ask_strictly(a, 0, command->uid, 1, bytes);
@@ -534,15 +534,15 @@ static bool is_far_beyond(struct kv *kv, uint64_t quota)
 }
 
 /*
- * Returns true if a subtree or a second hard link may move into another quota.
- * Only a delegated change that arrives after its delegation was broken may do
- * so.
+ * Returns true if a subtree, or a file with several hard links, may move or be
+ * linked into another quota. This is allowed only for a change that a mount
+ * made under a delegation, and sends after that delegation was broken.
  *
- * A mount never crosses a quota's border that it knows, so the quota must be
- * newer than the delegation. For an untrusted ("metered") sender that is
- * verified; both numbers are log indexes. The size of a subtree is unknown, and
- * such a sender could pile up subtrees between two quotas without end. So
- * neither quota may be far beyond its limit.
+ * A mount makes no such change if it knows the quota. So the quota must be
+ * newer than the delegation. For an untrusted ("metered") sender, that is
+ * verified by their numbers, which are log indexes. Such a sender could also
+ * pile up subtrees of unknown size between two quotas without end. So neither
+ * quota may be far beyond its limit.
  */
 static bool may_cross(struct apply *a, const struct inode *inode,
 		      const struct inode *parent)
@@ -627,8 +627,9 @@ void quota_move(struct apply *a, struct inode *inode,
 		return;
 	inode->quota = quota;
 	/*
-	 * Recount the subtree for its new quota. It can leave all quotas (quota
-	 * is 0) only by a change that arrives after its delegation was broken.
+	 * Recount the subtree for its new quota. A subtree can also move to a
+	 * place without a quota (quota is 0). That happens only in a change
+	 * that a mount sends after its delegation was broken.
 	 */
 	if ((quota || a->overdraft.is_allowed) && has_names(inode))
 		count_later(a, inode);

@@ -36,7 +36,10 @@ struct quota_scan {
 	enum quota_usage_kind next_kind;
 	uint64_t next_number;
 	uint32_t root_count;
-	/* The root directories whose volumes are already in volume_count. */
+	/*
+	 * The parent directories of volumes that the scan has met. Their
+	 * volumes are already in volume_count.
+	 */
 	uint64_t roots[QUOTA_SCAN_ROOTS];
 };
 
