@@ -41,8 +41,10 @@ struct daemon {
 	/* The instance of the clock core that has all sources: layers.utc, or
 	 * else layers.timeline. */
 	struct timesync *timesync;
-	/* Points to layers.timeline; on a follower, to the timeline of
-	 * core/tierline.h. */
+	/*
+	 * The instance that keeps the cluster's internal time. On a node it is
+	 * layers.timeline; on a follower it is the one from tierline_new().
+	 */
 	struct timesync *timeline;
 	struct ordering ordering;
 	struct peers *peers;
@@ -65,7 +67,10 @@ struct daemon {
 	/* The last reading of the raw, wall and boot clocks together. The next
 	 * reading is compared with it, to detect steps and suspends. */
 	struct stamps last;
-	/* The clock that host_clock() returns right after a suspend. */
+	/*
+	 * A copy of the clock, marked as DISRUPTED. It is sent to peers after a
+	 * suspend, until the core has handled that suspend.
+	 */
 	struct timesync_clock after_suspend;
 	/* The clock that is served to followers and NTP clients. */
 	struct timesync_clock served;
@@ -83,15 +88,18 @@ struct daemon {
 	int64_t drift_saved_ns;
 	enum timesync_quality quality; /* as last reported to the supervisor */
 	bool ready;
-	/* True once the daemon has checked, and logged, whether the probe for
-	 * `paths` is missing. */
+	/*
+	 * True once the daemon has checked whether the BPF probe that fills
+	 * `paths` is missing. A missing probe is logged only once.
+	 */
 	bool paths_told;
 
 	/* True if there is no raftd, so that the nodes choose their time leader
 	 * themselves (core/carrier.h). */
 	bool meshed;
 	struct carrier carrier;
-	uint64_t epoch_saved; /* the number in the epoch file */
+	/* the epoch number that is stored at epoch_path */
+	uint64_t epoch_saved;
 	struct boundlog boundlog;
 	struct complaints complaints;
 	struct steer steer; /* steers this host's clock */
@@ -108,8 +116,10 @@ struct daemon {
 	ev_check wake; /* checks whether a signal has asked to stop */
 };
 
-/* Fills the core's settings from a configuration. It leaves precision_ns, seed,
- * story and the remembered drifts unchanged. */
+/*
+ * Fills the core's settings from a configuration. It does not change the fields
+ * precision_ns, seed, story and peer_drift_ppb.
+ */
 void daemon_settings(struct timesync_config *settings,
 		     const struct config *config);
 
@@ -123,8 +133,10 @@ RFS_MUST_USE enum rfs_err standalone_publish(struct daemon *daemon);
 /* Returns false, and logs that, if the process runs in a simulator that has no
  * unix sockets. */
 bool standalone_has_unix_sockets(void);
-/* Reloads the configuration if SIGHUP has come, and applies the members that a
- * follower has learned. */
+/*
+ * Reloads the configuration if SIGHUP has come. On a follower, it also applies
+ * a new list of the cluster's members, if one was fetched.
+ */
 void standalone_look(struct daemon *daemon);
 
 /* Handles CONTROL_SET_DATE. Returns NULL, or a static text that says why the

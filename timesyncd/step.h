@@ -34,7 +34,10 @@ void step_raise_only(struct daemon *daemon);
  * the other nodes' votes on the date, it also asks those nodes. */
 void step_keep_date(struct daemon *daemon);
 
-/* Steer the host's clock between two publications. */
+/*
+ * Adjusts the host's clock without publishing the time. Call it during a fast
+ * slew, and after the wall clock was stepped.
+ */
 void step_steer(struct daemon *daemon);
 
 /* Returns this host's present vote on the date, in a mesh of standalone nodes.

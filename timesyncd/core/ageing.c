@@ -14,10 +14,10 @@
 #define CONFIRMING_ANSWERS 3
 
 /*
- * Returns how far a clock's rate may differ from its measured mean, in ppb. A
- * clock on which Raft's leases rest always gets rho, the full limit of the
- * option max_rate_ppm. raftd reads that clock's error bound, and must not
- * depend on a stricter assumption.
+ * Returns how far a clock's rate may differ from its measured mean, in ppb. If
+ * Raft's leases use this clock, the result is always rho_ppb, the full limit of
+ * the option max_rate_ppm. raftd reads that clock's error bound, and its safety
+ * must not depend on a smaller limit.
  */
 static int64_t growth_ppb(const struct timesync *t)
 {
@@ -94,11 +94,10 @@ static bool count_ballot(const struct ballot *ballot, struct rate_range *range)
 }
 
 /*
- * Returns the range for the rate of cluster time against our raw clock, as
- * derived through one node. It joins our measured rate of that node's raw clock
- * with the drift that the node publishes. The node's growth_ppb already allows
- * for a change of rate. So our own allowance is not added to it; the larger of
- * the two applies.
+ * Returns the possible rates of cluster time against our raw clock, according
+ * to one node. Two rates are combined: that node's raw clock against ours, and
+ * the drift that the node publishes. Both that node and we allow for a change
+ * of rate (growth_ppb). Only the larger allowance applies, not their sum.
  */
 static struct rate_range rate_by_node(const struct timesync *t,
 				      const struct peer *peer)
@@ -149,8 +148,9 @@ static bool ask_references(struct timesync *t, int64_t raw_ns,
 
 /*
  * Sets *range to the rates on which most other nodes agree. Returns false if
- * the result must not be used. Nodes without a reference of their own only
- * repeat each other, so they may narrow our range, but not move it.
+ * the result must not be used. Nodes that have no external reference only copy
+ * each other's rate. So their result is used only if it lies within our present
+ * range, and narrows it.
  */
 static bool ask_nodes(const struct timesync *t, int64_t raw_ns,
 		      struct rate_range *range)

@@ -44,9 +44,9 @@
 static const struct timesync_clock unsynced = {.quality = TIMESYNC_UNSYNCED};
 
 /*
- * Returns true if the core has an interval that certainly contains UTC. After a
- * large step of the references, that is so only once the step is confirmed and
- * the published clock shows it.
+ * Returns true if the core has an interval that certainly contains UTC. After
+ * the references have made a large step, this returns false until the step is
+ * confirmed and the published clock has followed it.
  */
 static bool has_interval(const struct timesync *t)
 {
@@ -139,10 +139,11 @@ static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 }
 
 /*
- * Updates the interval from which NTP clients are told our error. No interval
- * is kept while a source contradicts our error bound (a dispute), because an
- * earlier interval may be wrong. Nor is one kept during the first few answers:
- * they give a rate, but no reliable error for it.
+ * Updates aim->dispersion, the saved interval for UTC from which the error for
+ * NTP clients is computed. The interval is dropped while a source contradicts
+ * our error bound (a dispute), because it may be wrong. It is also dropped
+ * during the first few answers: they give a rate, but no reliable error for
+ * that rate.
  */
 static void age_for_ntp(struct aim *aim, const struct timesync *t)
 {
@@ -320,10 +321,10 @@ bool aim_shift(const struct aim *aim, const struct layers *layers,
 }
 
 /*
- * Returns `time` in a form that NTP clients get in place of UTC, with a fixed
- * and unproven error. Returns an UNSYNCED clock if `time` is no plausible date.
- * It also does so if this host's wall clock is far from `time`, and may still
- * prove to be the right one.
+ * Returns `time` as a substitute for UTC, to be served to NTP clients with a
+ * fixed and unproven error. Returns an UNSYNCED clock if `time` is no plausible
+ * date. It does so too if this host's wall clock is far from `time`, and it is
+ * still undecided which of the two is right.
  */
 static struct timesync_clock stand_in(const struct aim *aim,
 				      const struct timesync_clock *time,

@@ -45,8 +45,8 @@ struct aim {
 	enum aim_kind kind;
 	struct timesync_clock line;
 	/*
-	 * True if `line` has a proven error bound, and does not merely stand in
-	 * for UTC after the references were lost.
+	 * True if `line` has a proven error bound. False if `line` is only a
+	 * substitute for UTC, after the external references were lost.
 	 */
 	bool proven;
 	/*
@@ -98,8 +98,10 @@ struct aim {
 	bool has_learnt;
 	int64_t learnt_ppb;
 	int64_t learnt_sigma_ppb;
-	/* Raw time of the first measurement of UTC since `holds` was last
-	 * false. */
+	/*
+	 * Raw time of the first measurement in the present series of UTC
+	 * measurements. A new series begins whenever `holds` was false.
+	 */
 	int64_t learning_since_ns;
 };
 
@@ -123,11 +125,11 @@ struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns);
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
 
 /*
- * For a host without peers: computes the shift, the offset that is added to the
- * cluster's internal time to give the time that users see. With that shift,
- * users who lose UTC see its last estimate continue at the learnt rate. Returns
- * false, and leaves *line unchanged, if the host has peers, no reference or no
- * learnt rate.
+ * Users see the cluster's internal time plus an offset, the shift. On a host
+ * without peers, this sets *line to a shift that continues the last estimate of
+ * UTC at the learnt rate. Users get that time if UTC is lost. Returns false,
+ * and leaves *line unchanged, if the host has peers, no reference or no learnt
+ * rate.
  */
 bool aim_shift(const struct aim *aim, const struct layers *layers,
 	       int64_t raw_ns, struct shiftline *line);
@@ -145,8 +147,8 @@ static inline bool aim_is_orphan(const struct aim *aim,
 struct aim_server {
 	int64_t wall_offset_ns; /* the wall clock minus raw */
 	/*
-	 * True if the host's clock is not being corrected to the time in struct
-	 * aim.
+	 * True if this daemon refuses to correct the host's wall clock to the
+	 * time that struct aim holds.
 	 */
 	bool refuses;
 	/* The option serve_local: serve NTP even after UTC is lost. */
@@ -154,10 +156,10 @@ struct aim_server {
 };
 
 /*
- * Returns the clock to serve to NTP clients. Its error bound holds for the time
- * scale that its field `epoch` names. There is one exception: with
- * server->local, a host that has lost its references serves an unproven
- * substitute for UTC, with epoch 0.
+ * Returns the clock to serve to NTP clients. Its field `epoch` says which time
+ * it is: UTC, or the cluster's own time. The error bound is proven for that
+ * time. The exception is a host with server->local that has lost its
+ * references. It serves an unproven substitute for UTC, with epoch 0.
  */
 struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,

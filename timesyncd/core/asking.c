@@ -128,8 +128,8 @@ static uint32_t silent_nodes(const struct timesync *t)
 
 /*
  * Returns how many nodes may be asked for the time. That is normally max_peers.
- * But while a node does not answer, the majority that must agree for SYNCED can
- * be larger than max_peers (state.c).
+ * While a node does not answer, SYNCED needs a majority of all nodes (state.c).
+ * The limit is then raised so that this majority can be asked.
  */
 static uint32_t places_now(const struct timesync *t)
 {
@@ -164,10 +164,10 @@ static void choose_whom(struct timesync *t, int64_t raw_ns)
 }
 
 /*
- * Adds the peers that are needed for UTC, whatever max_peers says. A node
- * always asks its relay, the node from which it gets UTC (utc.h). It asks all
- * nodes, to find a relay, while no reference confirms its UTC or it asks public
- * servers itself.
+ * Marks further peers to be asked, whatever max_peers says. This node always
+ * asks its relay, the node from which it gets UTC (utc.h). It searches for a
+ * relay by asking all nodes in two cases: no reference confirms its UTC, or it
+ * polls the public NTP servers itself.
  */
 static void choose_relays(struct timesync *t)
 {
@@ -179,9 +179,10 @@ static void choose_relays(struct timesync *t)
 }
 
 /*
- * While too few sources agree (HOLDOVER), asks again soon those nodes whose
- * answer had no time for the current epoch. They may have synchronised since.
- * The wait doubles each time, as it does for a node that does not answer.
+ * In HOLDOVER, too few sources agree. This then repeats the request early to
+ * each node whose last answer had no usable time for the current leader's
+ * epoch. Such a node may have synchronised since. The wait doubles each time,
+ * as it does for a node that does not answer.
  */
 static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 {

@@ -45,9 +45,10 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 }
 
 /*
- * Limits an inset to 32 bits. An inset says by how much one end of the proven
- * interval is nearer than the symmetric error bound. Cutting it is safe,
- * because a smaller inset only widens the interval.
+ * Limits an inset to 32 bits. The error bound is symmetric, but the proven
+ * interval is not. An inset is the distance by which one end of the interval
+ * lies inside the bound. A smaller inset only widens the interval, so cutting
+ * it is safe.
  */
 static uint32_t inset(int64_t spare)
 {

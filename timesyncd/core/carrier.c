@@ -12,20 +12,23 @@
 
 #define RANKS 16u
 /*
- * An epoch number is round * RANKS + rank + 1, and a round is about the wall
- * clock's time in quarters of a second. No honest node reaches this round,
- * because the wall clock's seconds need only 31 bits.
+ * The highest valid round. Each new time leader begins an epoch with the number
+ * round * RANKS + rank + 1, where rank is the leader's index among the nodes.
+ * The round is roughly Unix time in quarters of a second. Unix seconds need
+ * only 31 bits, so no honest node reaches this limit.
  */
 #define ROUND_MAX (UINT64_C(1) << 56)
 /*
- * The least time between two epochs that one node begins. Each new epoch takes
- * the next round number, and the wall clock counts rounds in this unit. So
- * round numbers do not run ahead of the node's wall clock.
+ * The least time between two epochs that one node begins. The round number of a
+ * new epoch is at least the wall clock's time divided by ROUND_NS, and rises by
+ * at least one. So this pause keeps round numbers from running ahead of the
+ * wall clock.
  */
 #define ROUND_NS (CARRIER_SETTLE_NS / 2)
 /*
- * While no node defines the time (is the carrier), all nodes are asked at these
- * intervals: after the carrier was lost, and before there is a first one.
+ * While no node's raw clock defines the time, all nodes are polled at a short
+ * interval. HURRY_LOST_NS applies after that node was lost, and HURRY_START_NS
+ * before the first one is chosen.
  */
 #define HURRY_LOST_NS  (2 * NS_PER_SEC)
 #define HURRY_START_NS (300 * NS_PER_MS)
@@ -230,9 +233,9 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 				  TIMESYNC_UNSYNCED :
 				  own->quality;
 	/*
-	 * We do not hear this node, so its state is unknown. If it defines the
-	 * current epoch's time, assume that it is well, so that it is not
-	 * displaced.
+	 * We do not hear this node, so its state is unknown. If its raw clock
+	 * defines the present time, assume that it is synchronised. Otherwise
+	 * another node would replace it.
 	 */
 	else if (!report->heard)
 		return rank == rank_of_epoch(c, c->epoch) ? LEVEL_ON_TIMELINE :
@@ -282,9 +285,10 @@ bool carrier_has_majority(const struct carrier *c)
 }
 
 /*
- * Returns the epoch (the numbered time scale) that this node should follow.
- * That is the highest one that the node with rank `candidate` has begun, or
- * that a majority follows. Returns c->epoch if there is no higher one.
+ * Returns the epoch (the numbered time scale) that this node should follow. An
+ * epoch qualifies if a majority follows it, or if the preferred leader has
+ * begun it. `candidate` is that leader's index in c->ids. The highest such
+ * epoch wins; the result is never below c->epoch.
  */
 static uint64_t epoch_to_follow(const struct carrier *c, uint32_t candidate)
 {
@@ -413,10 +417,11 @@ static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 }
 
 /*
- * Returns how far the common time may be outside UTC's error bound before a new
- * epoch resets it to UTC. age_ns is the age of the current epoch. A young epoch
- * is allowed its drift as well, so that an oscillator that is far off does not
- * cause a new epoch every few seconds.
+ * Returns how far the nodes' common time may be outside UTC's error bound
+ * before it is reset to UTC. age_ns is the time since the current epoch began;
+ * each reset begins a new one. While age_ns is small, the drift during that
+ * time is allowed too. So a bad oscillator does not cause a reset every few
+ * seconds.
  */
 static int64_t astray_ns(const struct timesync_clock *utc, int64_t age_ns)
 {
@@ -467,9 +472,9 @@ static bool follow(struct carrier *c, int64_t raw_ns, uint64_t epoch,
 }
 
 /*
- * Returns how long this node waits before it begins to define the time. At the
- * first start some nodes may be unheard; it then waits until every node could
- * have been asked three times.
+ * Returns how long this node waits before it takes over as the time leader. At
+ * the first start, some nodes may not have answered or voted yet. The wait is
+ * then long enough to ask every node three times.
  */
 static int64_t settle_ns(const struct carrier *c)
 {
@@ -489,10 +494,11 @@ static int64_t settle_ns(const struct carrier *c)
 static bool is_settled(struct carrier *c, int64_t raw_ns, bool sound)
 {
 	/*
-	 * The long wait applies if this node would displace a working leader.
-	 * It also applies if this node leads with a sound clock, and must only
-	 * outbid a stray higher epoch. The node that made that epoch may do so
-	 * again.
+	 * The long wait, CARRIER_RETURN_NS, applies in two cases. In the first,
+	 * this node would displace a working leader. In the second, this node
+	 * leads and its clock has not jumped, but another node has used a
+	 * higher epoch number. This node then needs a still higher number, and
+	 * the other node may outbid it again.
 	 */
 	bool returning = c->leads ? sound : carrier_works(c);
 

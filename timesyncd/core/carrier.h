@@ -179,11 +179,11 @@ bool carrier_step(struct carrier *carrier, int64_t raw_ns, int64_t wall_ns,
 		  struct timesync_event *event);
 
 /*
- * Keeps the standalone nodes' common time near UTC; no other correction does
- * that. If this node defines that time, and it is CARRIER_ASTRAY_NS outside
- * UTC's error bound, the node begins a new epoch at UTC. Users read UTC
- * meanwhile, so they see no jump. `utc` may be NULL. If it returns true, pass
- * *event to the clock core.
+ * Keeps the standalone nodes' common time near UTC; nothing else does that. It
+ * acts only on the node whose raw clock defines that time. If the time is
+ * CARRIER_ASTRAY_NS outside UTC's error bound, the node resets it to UTC in a
+ * new epoch. Users read UTC meanwhile, so they see no jump. `utc` may be NULL.
+ * If this returns true, pass *event to the clock core.
  */
 bool carrier_follow_utc(struct carrier *carrier, int64_t raw_ns,
 			int64_t wall_ns, const struct timesync_clock *utc,

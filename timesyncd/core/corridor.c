@@ -33,9 +33,10 @@
 #define WANDER_UP	 1.5
 #define WANDER_DOWN	 0.985
 /*
- * The fit loosens an old measurement by this many sigmas of the clock's random
- * walk since then. It is more than one sigma, because a single extreme
- * measurement decides where a fitted line lies.
+ * The clock's rate wanders, so the fit trusts an old measurement less. It
+ * allows for an error of this many sigmas of the wander since that measurement.
+ * One sigma is not enough, because a single extreme measurement decides where a
+ * fitted line lies.
  */
 #define LOOSE_SIGMAS 2.5
 /*
@@ -53,9 +54,9 @@
  */
 #define STEP_SPREAD_PPB 50000.0
 /*
- * The fit's two lines (walls) cannot be closer than the shortest round trip. If
- * they are, the fit's cost rises by this much for each mean queueing delay that
- * is missing between them.
+ * The fit has one line for each packet direction. The two lines should be at
+ * least the shortest round trip apart. If they are closer, the fit's cost rises
+ * by NARROW_COST times the shortfall, measured in mean queueing delays.
  */
 #define NARROW_COST   20.0
 #define NARROW_QUEUES 0.4
@@ -323,10 +324,11 @@ static void gather(struct moments *sum, const struct walls *walls, double f,
 }
 
 /*
- * Returns the effective number of measurements that decide the side's fitted
- * line. An old measurement counts if the clock's possible wander since then
- * (loose_ns) is below the line's own error. That error is the mean queueing
- * delay divided by this number, so the function iterates.
+ * Returns the effective number of measurements that decide the line fitted to
+ * one packet direction. An old measurement counts only while loose_ns, the
+ * clock's possible wander since then, is below the line's error. The line's
+ * error is in turn the mean queueing delay divided by the result, so the
+ * function iterates.
  */
 static double holders(const struct side *side)
 {
@@ -581,8 +583,8 @@ static void put(struct corridor *corridor, struct corridor_wall *wall,
 }
 
 /*
- * Merges an exchange into the last point, which is from the same burst of
- * requests. Of the two values, the one that met less queueing delay stays.
+ * Merges a new measurement into the last point of `wall`; both are from the
+ * same burst of requests. The one with less queueing delay is kept.
  */
 static void merge(struct corridor *corridor, struct corridor_wall *wall,
 		  double turn, int64_t at_ns, int64_t y_ns)

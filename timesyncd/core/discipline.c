@@ -171,10 +171,10 @@ static int64_t into_aim(const struct discipline *discipline, int64_t offset_ns)
 }
 
 /*
- * Changes the published clock's rate at raw_ns to drift_ppb plus slew_ppb. If
- * the clock's offset is too far outside discipline->aim, the interval in which
- * it belongs, a much faster slew is used instead. It catches up with the offset
- * target_ns, which lies within that interval.
+ * Changes the published clock's rate at raw_ns to drift_ppb plus slew_ppb. The
+ * clock's offset should lie within the interval discipline->aim. If it is too
+ * far outside, a much faster slew replaces slew_ppb. That slew moves the offset
+ * towards target_ns, which lies within the interval.
  */
 static void bend(struct discipline *discipline, int64_t raw_ns,
 		 int64_t target_ns, double drift_ppb, double slew_ppb)

@@ -30,9 +30,10 @@
  */
 #define DISCIPLINE_NEAR_NS 1000000
 /*
- * Readers use the old rate until the clock page in shared memory is rewritten.
- * So if the rate drops sharply, the new offset is raised, and the new clock
- * stays at or above the old one for this time.
+ * How long readers may go on using the old rate, before they see the rewritten
+ * clock page in shared memory. If the rate drops sharply, the time must not go
+ * back for them. So the new offset is raised by what the old rate gains in this
+ * time.
  */
 #define DISCIPLINE_LAG_NS 100000000
 

@@ -59,8 +59,8 @@ static void open_dispute(struct timesync *t, const struct peer *source,
 
 /*
  * Returns true if this peer, which contradicts our error bound, may open a
- * dispute, in which all sources are asked again. A node opens none with its
- * leader, because a leader that contradicts it ends the state SYNCED anyway
+ * dispute, in which all sources are asked again. On a node, the leader cannot
+ * open one. A contradiction by the leader ends the state SYNCED anyway
  * (select.h).
  */
 static bool may_open(const struct timesync *t, const struct peer *peer,
@@ -188,9 +188,10 @@ void dispute_drop(struct timesync *t)
 		struct dispute_party *party = &t->peers[i].party;
 
 		/*
-		 * Our time was dropped, so the sources that contradicted it
-		 * count as having agreed. A source that does not answer has
-		 * taken neither side, so its `agreed` stays as it is.
+		 * We have dropped our own interval for the time. So the sources
+		 * that contradicted that interval were right, and now count as
+		 * having agreed. A source that does not answer has taken
+		 * neither side, so its `agreed` stays as it is.
 		 */
 		party->agreed = party->dissents ||
 				(party->agreed && t->peers[i].misses > 0);

@@ -75,9 +75,10 @@ void dispute_note_answer(struct timesync *t, struct peer *peer,
 			 int64_t asked_ns, int64_t raw_ns);
 
 /*
- * Returns true if the time of the node t->peers[index], which contradicts ours,
- * must be ignored until the other sources have answered again. Otherwise the
- * two nodes that answer first would form a majority.
+ * Returns true if the node t->peers[index] contradicts our time, and must be
+ * ignored for now. After a contradiction all sources are asked again, and the
+ * node is ignored until they have answered. Otherwise the two nodes that answer
+ * first would form a majority.
  */
 bool dispute_defers(const struct timesync *t, uint32_t index);
 

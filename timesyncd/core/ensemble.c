@@ -33,8 +33,9 @@
  */
 #define DETOUR_POINTS 3u
 /*
- * When the network route changes, the median round trips give half of the
- * change in delay to within this many jitters (mean queueing delays).
+ * A change of the network route changes the one-way delay by half of the change
+ * of the median round trip. This is the error of that estimate, in jitters
+ * (mean queueing delays).
  */
 #define SIDE_JITTERS 0.3
 /*
@@ -44,10 +45,11 @@
 #define LATE_SCORE   (-8.0)
 #define CHANGE_SCORE (-16.0)
 /*
- * A detour is a network route that is longer than the shortest one, and adds a
- * bias to the measured offset. Its start may be misdated. So the bias is
- * estimated anew after a miss of only DETOUR_SIGMAS, fewer than for a clock
- * jump, and at the smaller log-likelihood cost DETOUR_SCORE.
+ * A detour is a network route that is longer than the shortest one. It adds a
+ * bias to the measured offset. The model may have dated its start wrongly. So a
+ * packet that is only DETOUR_SIGMAS too early makes the model estimate the bias
+ * anew. That adds DETOUR_SCORE to the log-likelihood, a smaller penalty than
+ * for a clock jump.
  */
 #define DETOUR_SIGMAS 2.0
 #define DETOUR_SCORE  (-4.0)
@@ -439,12 +441,12 @@ static void observe(struct model *model, const struct packet *packet)
 }
 
 /*
- * Narrows the model by assuming that the routes to all servers have grown
- * longer in the same way, as after a change of our uplink. The extra delay is
- * in the requests (side 1), in the answers (-1), or in both equally (0).
- * Without this, our clock's error during such a change would be taken for a
- * bias of the routes. The likelihood changes by the ratio of the posterior
- * density to the prior density.
+ * Updates the model with the assumption that all servers' routes have grown
+ * longer in the same direction, as after a change of our uplink. `side` says
+ * where the extra delay is: 1 in the requests, -1 in the answers, 0 in both
+ * equally. Without this assumption, our clock's error during such a change
+ * would be taken for a bias of the routes. The likelihood changes by the ratio
+ * of the posterior density to the prior density.
  */
 static void assume_side(struct model *model,
 			struct ensemble_member *const *members, int side)
@@ -476,9 +478,10 @@ static void assume_side(struct model *model,
 }
 
 /*
- * Records that the offset of server m has jumped, by as much as a rate of
- * by_ppb would explain. If most servers jump at once, our own rate may have
- * changed by that much, so the drift's variance is raised.
+ * Records that the clock offset of server m has jumped. by_ppb is the jump
+ * divided by the time since the previous exchange. If most servers jump at
+ * once, our own rate may have changed by by_ppb, so the drift's variance is
+ * raised.
  */
 static void note_change(struct model *model, uint32_t m, double by_ppb)
 {
@@ -490,10 +493,11 @@ static void note_change(struct model *model, uint32_t m, double by_ppb)
 }
 
 /*
- * Begins a new network route in the model if the point `index` of server m
- * shows one. Returns by how many jitters (mean queueing delays) the point's
- * round trip exceeds the model's round trip without queues. That needs no
- * prediction of the clock.
+ * Checks whether the stored exchange `index` of server m took a new network
+ * route, and if so updates the model. Returns the exchange's queueing delay:
+ * its round trip minus the model's round trip without queues. The unit is the
+ * jitter (the mean queueing delay). The result does not depend on the predicted
+ * clock offset.
  */
 static double follow_route(struct model *model,
 			   const struct ensemble_member *member, uint32_t m,

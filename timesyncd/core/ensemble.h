@@ -74,8 +74,8 @@ struct ensemble_member {
 	 * ENSEMBLE_POINTS_LEAST points. */
 	double jitter_ns; /* The mean time in queues in one direction. */
 	/*
-	 * The round trip of the shortest network route: the least route_ns of a
-	 * route that was seen several times in a row, or is the current one.
+	 * The round trip of the shortest network route. Only the current route
+	 * counts, and routes that several exchanges in a row have taken.
 	 */
 	int64_t shortest_ns;
 	/* True if the following fields, the result of the fit, are valid. */

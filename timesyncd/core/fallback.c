@@ -23,9 +23,9 @@
  */
 #define RETURN_FOR_NS (8 * NS_PER_SEC)
 /*
- * After a change of leader, the old leader's time may have been shown for too
- * long. It may then be this far ahead of the new leader's time, without
- * counting as a step back.
+ * Just after a change of leader, readers may still have got the old leader's
+ * time. If the new leader's time is behind that by no more than this, the
+ * change does not count as a step back.
  */
 #define HANDOVER_NS (500 * NS_PER_MS)
 
@@ -66,14 +66,14 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 }
 
 /*
- * Returns by how much to raise the count of clock jumps (disruptions) that
- * users see, which must never fall. `count` is the counter of the clock that is
- * being shown. UTC and the cluster's own time count separately, so the result
- * is 0 at a switch between them (same_source is false).
+ * Users see a counter of clock jumps (disruptions), which must never fall.
+ * Returns by how much to raise it. `count` is the jump counter of the clock
+ * that is being shown. UTC and the cluster's own time have separate counters.
+ * So the result is 0 at a switch between the two (same_source is false).
  *
  * On a host that only follows the nodes, `count` can fall. It includes the
- * steps of the cluster's date correction (the shift), and loses them when the
- * host stops using that correction. A fall counts as one jump.
+ * steps of the cluster's date only while the host applies the cluster's date
+ * correction. A fall counts as one jump.
  */
 static uint32_t new_disruptions(struct fallback *f, uint32_t count,
 				bool same_source)
@@ -105,10 +105,11 @@ static bool note_change(struct fallback *f)
 }
 
 /*
- * Returns true if the clock is behind a time that it showed before. A host that
- * only follows the nodes has no other sign that they have restarted their time.
- * `was` is the previous clock's reading at raw_ns. `counted` means that the
- * counter of clock jumps rises anyway.
+ * Returns true if the clock f->shown is behind a time that it showed before. On
+ * a host that only follows the nodes, this is the only sign that the nodes have
+ * restarted their time. `was` is the previous clock's reading at raw_ns.
+ * `counted` means that this update already counts as a clock jump, so that no
+ * check is needed.
  */
 static bool note_return(struct fallback *f, struct interval was, bool counted,
 			int64_t raw_ns)

@@ -62,8 +62,8 @@ struct fallback {
 	 */
 	uint32_t source_disruptions;
 	/*
-	 * The epoch of the last usable clock that was shown, which tells
-	 * whether that was UTC; 0 if there was none.
+	 * The `epoch` of the last usable clock that was shown; 0 if there was
+	 * none. REFERENCE_EPOCH means that the clock was UTC.
 	 */
 	uint64_t bounded_epoch;
 	/*

@@ -22,10 +22,10 @@
 #define SMOOTHED_POINTS_LEAST 32u
 
 /*
- * The number of exchanges that the estimator (corridor.h) keeps, if the ring
- * for the error bound keeps `capacity`. The estimator needs more, because only
- * the few exchanges without queueing delay decide its fit. Beyond about 50,
- * further ones add little, and each costs time in every fit.
+ * Returns how many exchanges the estimator (corridor.h) keeps, if the filter
+ * keeps `capacity` samples for its error bound. The estimator needs more,
+ * because only the few exchanges without queueing delay decide its fit. Beyond
+ * about 50, further ones add little, and each costs time in every fit.
  */
 #define POINTS_FOR(capacity) MIN(5 * (capacity) - 2, (capacity) + 38)
 
@@ -206,9 +206,12 @@ void filter_keep_newest(struct filter *filter)
 	rate_gauge_add(&filter->gauge, newest->at_ns, newest->proven, 0);
 }
 
-/* Adds a sample to the measurement of the rate. A clock step that fitted the
- * earlier, wider range of rates may not fit the new range. The rate is then
- * measured again, from this sample on. */
+/*
+ * Adds a sample to the measurement of the peer's rate, which narrows the range
+ * of possible rates. The stored samples may then contradict each other, because
+ * a clock step was hidden by the wider range. In that case only this sample is
+ * kept, and the rate is measured again.
+ */
 static void gauge_rate(struct filter *filter,
 		       const struct exchange_sample *sample, int64_t rho_ppb)
 {

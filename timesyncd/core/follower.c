@@ -20,9 +20,10 @@
 #define GRACE_NS (2 * NS_PER_SEC)
 #define SHUN_NS	 (60 * NS_PER_SEC)
 /*
- * A lower epoch number than ours is adopted only after the sources have stated
- * it for this long. A source that merely lags notices that sooner. But a
- * cluster that was created anew keeps its lower number.
+ * Sources may state a lower epoch number (an older time leader's) than ours. We
+ * adopt it only after they have stated it for this long. A source that is
+ * merely late catches up sooner. A cluster that was created anew keeps its
+ * lower number.
  */
 #define BEHIND_NS	 (10 * NS_PER_SEC)
 #define SOURCE_MISSES	 3
@@ -504,9 +505,10 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	tally = find_majority(f, t, raw_ns, event);
 	earlier = tally.stating > 0 && event->epoch.epoch < t->epoch.number;
 	/*
-	 * A lower epoch normally needs SYNCED sources. But sources that have
-	 * lost UTC and use the cluster's own time are never SYNCED. So when we
-	 * leave UTC, all sources in that epoch count.
+	 * We normally adopt a lower epoch number only from SYNCED sources. UTC
+	 * has a higher number than any other epoch. Sources that have lost UTC
+	 * use the cluster's own time, and are never SYNCED. So while we follow
+	 * UTC, count them as SYNCED too.
 	 */
 	if (t->epoch.number == REFERENCE_EPOCH)
 		tally.synced = tally.stating;

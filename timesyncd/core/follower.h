@@ -71,12 +71,11 @@ struct follower_offer {
 	int64_t distance_ns;
 	uint32_t above[FOLLOWER_ABOVE_MAX];
 	uint32_t above_count;
-	uint32_t
-		/*
-		 * The id of the node whose raw clock defines the cluster's
-		 * internal time, even if `epoch` stands for UTC.
-		 */
-		line_carrier;
+	/*
+	 * The id of the node whose raw clock defines the cluster's internal
+	 * time, even if `epoch` stands for UTC.
+	 */
+	uint32_t line_carrier;
 };
 
 /* How good a host is as a time source, from worst to best. */
@@ -103,8 +102,8 @@ struct follower_candidate {
 	bool chosen;
 	bool probed; /* a test request to it is under way */
 	/*
-	 * The number of its answers since it last stopped answering, counted up
-	 * to FIRST_PROBES.
+	 * The number of answers from this candidate, counted up to
+	 * FIRST_PROBES. It is reset when the candidate stops answering.
 	 */
 	uint32_t heard;
 	uint32_t missed; /* The number of unanswered requests in a row. */

@@ -78,9 +78,9 @@ bool guard_path_admits(struct guard_path *path, int64_t delay_ns,
 int64_t guard_doubt_ns(int64_t delay_ns, int64_t tcp_rtt_ns);
 
 /*
- * A path comes under suspicion of a delay attack ("doubt") after this many
- * exchanges in a row that are far slower than TCP. The doubt ends after as many
- * normal ones. A single slow packet means nothing.
+ * A delay attack on a path is suspected ("doubt") after this many time
+ * exchanges in a row whose round trip is far longer than TCP's. The suspicion
+ * ends after as many normal ones. A single slow packet means nothing.
  */
 #define GUARD_DOUBT_COUNT 4u
 

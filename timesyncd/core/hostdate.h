@@ -103,9 +103,10 @@ void hostdate_unsteered(struct hostdate *date, bool kept);
 int64_t hostdate_raise_ns(const struct hostdate *date);
 
 /*
- * Call when there is evidence that the date is raw time plus offset_ns; that
- * date is then saved. `ordered` means that the cluster's date has just been
- * moved there, which overrules an earlier setting of this host's clock.
+ * Call when there is evidence that the true date is raw time plus offset_ns.
+ * That date is then saved for the next boot. `ordered` means that the cluster
+ * has just moved its date there on purpose. It then overrules a different date
+ * to which somebody has set this host's clock.
  */
 void hostdate_settle(struct hostdate *date, int64_t offset_ns, bool ordered);
 

@@ -24,8 +24,8 @@
 #define CATCH_UP_REFRESH_NS (100 * NS_PER_MS)
 /*
  * A source counts as distant if its stated error plus its path's delay reaches
- * this. It would leave too little of BOUND_USABLE_NS, the limit for a usable
- * error bound, so that limit is raised.
+ * this. Such a source alone would nearly use up BOUND_USABLE_NS, the limit for
+ * a usable error bound. So that limit is raised for it.
  */
 #define FAR_LEAST_NS (750 * NS_PER_MS)
 

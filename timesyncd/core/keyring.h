@@ -40,8 +40,8 @@ struct keyring {
 	int64_t fetched_ns;
 	bool fetching;
 	/*
-	 * The number of attempts to fetch keys since newly fetched keys last
-	 * got an authentic answer.
+	 * The number of attempts to fetch keys. It is reset when newly fetched
+	 * keys get their first authentic answer.
 	 */
 	uint32_t attempts;
 	int64_t attempted_ns, pause_ns;

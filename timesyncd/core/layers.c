@@ -193,9 +193,9 @@ static struct timesync_event refusal_of(const struct timesync_event *reply)
 }
 
 /*
- * Steps layers->foreign, the clock core that follows servers which give another
- * cluster's own time instead of UTC. It has the settings of the core for UTC,
- * and gets the answers to that core's requests.
+ * Steps layers->foreign. That instance of the clock core follows NTP servers
+ * that are other raftfs clusters without UTC. It sends no requests itself: it
+ * gets the answers to the requests of layers->utc, and has the same settings.
  */
 static void step_foreign(struct layers *layers, struct timesync_event event)
 {

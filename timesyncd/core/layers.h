@@ -24,7 +24,11 @@
 struct layers {
 	struct timesync *timeline;
 	struct timesync *utc;	  /* NULL if there is no external reference */
-	struct timesync *foreign; /* NULL until a server gives foreign time */
+	/*
+	 * Follows NTP servers that are other raftfs clusters without UTC. NULL
+	 * until such a server answers.
+	 */
+	struct timesync *foreign;
 	struct story story;
 };
 
@@ -40,10 +44,13 @@ void layers_fini(struct layers *layers);
 void layers_configure(struct layers *layers,
 		      const struct timesync_config *config);
 
-/* Gives one event to all clocks, and merges their effects. effects->clock is
- * the timeline. For an exchange with a node, server_utc is the UTC clock in
- * that node's answer, or NULL if the answer had only one clock. A node before
- * 0.9.0 sends UTC in place of the timeline. */
+/*
+ * Gives one event to all instances of the clock core, and merges their effects.
+ * effects->clock is the cluster's internal time (the timeline). A node's answer
+ * may carry two clocks: the timeline in the event, and UTC in server_utc.
+ * server_utc is NULL if the answer had only one clock. A node before 0.9.0
+ * sends UTC in place of the timeline.
+ */
 void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects);

@@ -4,11 +4,14 @@
 #include "common/units.h"
 
 #define DAY_NS (86400 * NS_PER_SEC)
-/* Times relative to the midnight of a leap second. From LEAD_IN_NS, the
- * published time moves by half of the leap. From BEGIN_NS to END_NS (the
- * window), intervals cover the times both with and without the leap. A clock
- * that was published before the window expires at VOID_NS, because a deleted
- * second begins at -1 s, and a usable interval may be wrong by 1 s more. */
+/*
+ * Times relative to the midnight of a leap second. From LEAD_IN_NS, the
+ * published time is slewed by half of the leap. From BEGIN_NS to END_NS (the
+ * window), error intervals cover the time both with and without the leap.
+ *
+ * A clock that was published before the window expires at VOID_NS. A deleted
+ * second begins at -1 s, and a usable clock may be wrong by 1 s more.
+ */
 #define LEAD_IN_NS (-13 * NS_PER_SEC)
 #define BEGIN_NS   (-5 * NS_PER_SEC)
 #define VOID_NS	   (-2 * NS_PER_SEC)

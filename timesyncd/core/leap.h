@@ -29,9 +29,11 @@ struct leap {
 	enum timesync_leap armed;
 	/* The midnight of that leap second, in UTC. */
 	int64_t midnight_ns;
-	/* The last window, which is the few seconds around a leap second: the
-	 * step of Unix time, and the raw times at which the window begins and
-	 * ends. step_ns is 0 if there was no window. */
+	/*
+	 * The "window" is the few seconds around a leap second. step_ns is the
+	 * step of Unix time in the last window; 0 if there was no window.
+	 * begin_ns and end_ns are that window's limits in raw time.
+	 */
 	int64_t step_ns;
 	int64_t begin_ns, end_ns;
 	bool open;
@@ -42,9 +44,11 @@ struct leap {
  * have announced false ones for other days. */
 int64_t leap_midnight_ns(int64_t utc_ns);
 
-/* How a possible leap second affects a clock that publishes the time line_ns.
- * leap_phase_at() uses only the calendar, with a margin, so usually no leap
- * second really occurs. */
+/*
+ * How near the published time line_ns is to a midnight at which a leap second
+ * may occur. leap_phase_at() uses only the calendar, with a margin, so usually
+ * no leap second really occurs.
+ */
 enum leap_phase {
 	LEAP_FAR,
 	/* The published time may be smeared, and so differ from UTC. */

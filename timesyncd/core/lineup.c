@@ -166,10 +166,13 @@ static const char *fault_of(struct standing standing)
 	return NULL;
 }
 
-/* Returns the server of the pool `entry` that should be replaced. The
- * candidates are the faulty servers with which the fewest others agree. Of
- * those that gave LINEUP_STRIKES bad answers in a row, the one with the largest
- * error is chosen. Returns NULL if there is no such server. */
+/*
+ * Returns the server of the pool `entry` that should be replaced; NULL if there
+ * is none. Among the faulty servers, only those are considered with which the
+ * fewest other servers agree. A server must also have given LINEUP_STRIKES bad
+ * answers in a row. If several remain, the one with the largest error is
+ * chosen.
+ */
 static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
 {
 	struct lineup_seat *worst = NULL;
@@ -308,9 +311,11 @@ static uint32_t seats_to_fill(const struct lineup *lineup)
 	return MIN(wanted, LINEUP_SEATS);
 }
 
-/* Marks the configured names beyond the limit max_seats as spares, which are
- * not asked for now. Names that are already in use are counted first, then the
- * other names in their order. */
+/*
+ * Marks the configured server names beyond the limit max_seats as spares. A
+ * spare is not used until it replaces a dead server. Names that are already in
+ * use are counted first, then the other names in their order.
+ */
 static void choose_spares(struct lineup *lineup, bool nts)
 {
 	uint32_t count = 0;
@@ -614,9 +619,12 @@ static bool offers_all_living(const struct lineup *lineup, uint32_t entry,
 	return true;
 }
 
-/* Handles a seat whose server is unusable, when the lookup offers no other
- * address. The seat stays, and counts as a server that does not answer, unless
- * its pool has become smaller. */
+/*
+ * Handles a seat (the slot of one NTP server) whose server is unusable, if the
+ * DNS lookup offers no replacement. Normally the seat stays, and counts as a
+ * server that does not answer. It is freed or moved only if the lookup shows
+ * that the pool has become smaller.
+ */
 static void strand(struct lineup *lineup, struct lineup_seat *seat,
 		   const struct offer *offer)
 {

@@ -93,10 +93,8 @@ struct lineup_seat {
 	uint32_t entry;
 	/* The address to which the name was resolved. */
 	struct lineup_endpoint where;
-	struct lineup_endpoint
-		/* Where NTP requests go. With NTS, the key server names this
-		 * address. */
-		target;
+	/* Where NTP requests go. With NTS, the key server names the address. */
+	struct lineup_endpoint target;
 	bool duplicate;
 	uint32_t misses;
 	/* The server has answered since it last counted as dead. */
@@ -126,16 +124,17 @@ struct lineup {
 	/* A ring of the servers that have denied us access. */
 	struct lineup_endpoint shunned[LINEUP_SHUNNED_MAX];
 	uint32_t shunned_count;
+	/* A ring of the pools' servers that were replaced as wrong or slow. */
 	struct {
 		struct lineup_endpoint where;
 		int64_t until_ns;
-		/* A ring of the pools' servers that were replaced as wrong or
-		 * slow. */
 	} banned[LINEUP_SHUNNED_MAX];
 	uint32_t banned_count;
-	/* The possible rates of UTC against the raw clock. They project the
-	 * servers' last answers to one instant, for comparison. The caller sets
-	 * this. */
+	/*
+	 * The possible rates of UTC against the raw clock. The servers' last
+	 * answers are extrapolated to one instant at these rates, so that they
+	 * can be compared. The caller sets this.
+	 */
 	struct rate_range rate;
 	/* The least and the most servers to use; 0 means no limit. The caller
 	 * sets both before lineup_configure(). */

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The drift that is allowed between the mesh's timeline and a host's clock. A
- * mesh cannot slew its timeline, so such drift moves the date only when it has
- * grown to EVIDENCE_FAR_NS. */
+/*
+ * The drift that is allowed between the nodes' common time and a host's wall
+ * clock. Standalone nodes can only step their time, not slew it. So such drift
+ * causes a step only when it has added up to EVIDENCE_FAR_NS.
+ */
 #define DRIFT_PPB 200000
 /* The value of `origin` (the epoch in which the present date began) if that
  * epoch is not known. */
@@ -17,7 +19,10 @@
  * command has waited for a stalled node, and a later command may have replaced
  * it. */
 #define COMMAND_AGE_NS (2 * NS_PER_SEC)
-/* Hosts that stop together have saved their dates within this time. */
+/*
+ * Hosts that were stopped together have saved dates that differ by at most
+ * this.
+ */
 #define SAVED_APART_NS (3600 * NS_PER_SEC)
 
 static bool is_valid(int64_t date_ns)
@@ -56,8 +61,10 @@ static void learn_rank(struct meshdate *d, uint64_t epoch, uint32_t carrier)
 		    (d->known_epoch != epoch || b->origin >= d->origin))
 			learn(d, epoch, b->origin, b->rank);
 	}
-	/* If the node that keeps the timeline (the carrier) runs an earlier
-	 * release, it never moves the date. */
+	/*
+	 * `carrier` is the node whose raw clock defines the common time. If it
+	 * runs an earlier release, it never moves the date.
+	 */
 	d->old_carrier = carrier < d->count && d->reports[carrier].is_old;
 	if (d->known_epoch != epoch && d->old_carrier)
 		learn(d, epoch, MAX(d->origin, ORIGIN_UNKNOWN), EVIDENCE_NONE);
@@ -221,13 +228,15 @@ static bool is_outvoted(const struct meshdate *d, uint32_t heard,
 	return earlier > d->count / 2;
 }
 
-/* Sets t->evidence.past_ns, the earliest allowed date. That is the latest date
- * that a host has saved, unless most hosts have saved a far earlier date.
+/*
+ * Sets t->evidence.past_ns, the earliest allowed date. Each host has saved a
+ * date before its boot. The latest of these is taken, unless most hosts have
+ * saved a far earlier date.
  *
- * The chosen date may still be wrong. So a clock that is unchanged since boot,
- * and has passed its own saved date, is raised to EVIDENCE_KEPT. A majority of
- * such clocks can overrule past_ns. No clock is raised if some host has seen a
- * running timeline whose date was confirmed.
+ * That date may still be wrong. So a wall clock gets more weight
+ * (EVIDENCE_KEPT) if nobody has set it since boot, and it is past its host's
+ * saved date. A majority of such clocks can overrule past_ns. No clock gets
+ * that weight if some host has seen the running cluster with a confirmed date.
  */
 static void add_pasts(const struct meshdate *d, uint32_t heard, struct tally *t)
 {
@@ -283,9 +292,12 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	for (uint32_t i = 0; i < d->count; i++) {
 		const struct meshdate_report *r = report_of(d, heard, i);
 
-		/* A clock that was steered to the cluster's time normally only
-		 * repeats that time. Here no timeline is left, so such a clock
-		 * counts as evidence of its own. */
+		/*
+		 * A wall clock that was steered to the cluster's time is
+		 * normally no evidence for the date, because it only copies
+		 * that time. But here the cluster's time is lost and starts
+		 * anew, so such a clock counts as independent evidence.
+		 */
 		if (r != NULL)
 			t.clocks[i] = clock_at(
 				r->ballot.worth == EVIDENCE_STEERED
@@ -300,10 +312,12 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	return is_valid(guess_ns) ? guess_ns : wall_ns;
 }
 
-/* Fills *t with the hosts' votes on the date while a timeline runs. Each vote
- * is taken as a distance from the timeline, as its sender measured it, so a
- * delay of the packet does not change the vote. A node of an earlier release
- * sends no vote, and counts as a clock that only repeats the timeline. */
+/*
+ * Fills *t with the hosts' votes on the date, while the nodes have a common
+ * time (the timeline). Each vote is used as the sender's wall clock minus the
+ * timeline, so a delay of the packet does not change it. A node of an earlier
+ * release sends no vote. It counts as a clock that is steered to the timeline.
+ */
 static void tally_running(const struct meshdate *d, uint32_t heard,
 			  int64_t now_ns, bool with_slack, struct tally *t)
 {
@@ -333,9 +347,12 @@ static enum evidence_rank rank_needed(const struct meshdate *d)
 	return MAX(d->rank, EVIDENCE_HOST);
 }
 
-/* Returns the date nearest to now_ns that the verdict allows. Votes for a date
- * far before v->floor_ns, the earliest allowed date, are ignored. If they moved
- * the date, the move would settle the hosts' clocks and so end those votes. */
+/*
+ * Returns the date nearest to now_ns that the verdict `v` allows. v->floor_ns
+ * is the earliest allowed date, and votes for a far earlier date are ignored.
+ * Such votes could move the date only as far back as that floor. The hosts'
+ * clocks would then be corrected to the floor, and their votes would be lost.
+ */
 static int64_t allowed_ns(const struct meshdate *d,
 			  const struct evidence_verdict *v, int64_t now_ns)
 {
@@ -350,10 +367,13 @@ static int64_t allowed_ns(const struct meshdate *d,
 	return is_valid(to_ns) ? to_ns : now_ns;
 }
 
-/* Returns by how much the timeline began too late; usually 0. If no clock tells
- * a date, the timeline begins at the latest saved date. Hosts that boot later
- * may outvote that date while it is unconfirmed. The result is the outvoted
- * date minus the saved date that is accepted now. */
+/*
+ * Returns by how much the cluster's date was set too far ahead when its time
+ * began; usually 0. If no wall clock has a usable date, the time begins at the
+ * latest date that a host has saved. Hosts that boot later may outvote that
+ * saved date while it is unconfirmed. The result is the outvoted date minus the
+ * saved date that is accepted now.
+ */
 static int64_t excess_ns(const struct meshdate *d, uint32_t heard,
 			 const struct evidence_verdict *v, int64_t began_ns)
 {
@@ -383,7 +403,10 @@ static bool is_tied(const struct meshdate *d, uint32_t heard, int64_t now_ns)
 	return date.high_ns > units_add_sat(date.low_ns, EVIDENCE_FAR_NS);
 }
 
-/* Returns true if absent hosts can no longer outvote the timeline. */
+/*
+ * Returns true if the cluster's date now_ns has so much support that absent
+ * hosts can no longer outvote it.
+ */
 static bool is_confirmed(const struct meshdate *d, uint32_t heard,
 			 const struct tally *t, enum evidence_rank rank,
 			 int64_t now_ns)

@@ -34,21 +34,30 @@
 struct meshdate_ballot {
 	enum evidence_worth worth;
 	int64_t date_ns; /* The date by the host's clock. */
-	/* A difference of up to this much between date_ns and the timeline
-	 * counts as drift, and does not move the date. */
+	/*
+	 * The wall clock (date_ns) may differ from the nodes' common time by
+	 * this much through drift. Such a difference does not move the date.
+	 */
 	int64_t slack_ns;
 	/* The date that the host saved before its boot; 0 if it has none. */
 	int64_t past_ns;
-	/* If true, past_ns is instead the latest time that the sender read from
-	 * a timeline whose date was confirmed. */
+	/*
+	 * If true, past_ns is not a saved date. It is the latest common time
+	 * that the sender has read while the cluster's date was confirmed.
+	 */
 	bool saw_past;
 
-	/* The epoch of the sender's timeline; 0 if the sender's clock has no
-	 * error bound. */
+	/*
+	 * The epoch, which numbers the time leader that the sender follows; 0
+	 * if the sender's clock has no error bound.
+	 */
 	uint64_t epoch;
-	/* The sender's reading of that epoch's timeline. */
+	/* The nodes' common time in that epoch, as the sender read it. */
 	int64_t timeline_ns;
-	/* The epoch in which the timeline's date began; 0 if it is unknown. */
+	/*
+	 * The epoch in which the date was first chosen or last moved; 0 if it
+	 * is unknown. Later epochs only continue that date.
+	 */
 	uint64_t origin;
 	/* How strong the evidence for the timeline's date is. */
 	enum evidence_rank rank;
@@ -62,7 +71,10 @@ struct meshdate_ballot {
 /* What this host knows about the date; the input of meshdate_look(). */
 struct meshdate_host {
 	struct evidence_clock vote;
-	/* The saved date that this boot found; 0 if there was none. */
+	/*
+	 * The date that this host saved before its present boot; 0 if there is
+	 * none.
+	 */
 	int64_t saved_ns;
 	/* UTC, or another cluster's time, which also outranks the hosts'
 	 * clocks. NULL if the host has neither. */
@@ -95,12 +107,18 @@ struct meshdate {
 	uint32_t moves;
 	int64_t past_ns;
 
-	/* Raw time at which this host's clock was last set, or else of the
-	 * start. The allowance for drift grows from then on. */
+	/*
+	 * Raw time at which somebody last set this host's wall clock, or else
+	 * at which this daemon started. The drift that is allowed for that
+	 * clock (slack_ns in the vote) is counted from this time.
+	 */
 	int64_t cast_ns;
 	uint32_t disruptions;
-	/* The epoch whose date this host's command moves; 0 if there is no
-	 * command. */
+	/*
+	 * A `raftfs clock set` on this host asks to move the date of this epoch
+	 * by command_by_ns. It expires at the raw time command_until_ns.
+	 * command_epoch is 0 if there is no such command.
+	 */
 	uint64_t command_epoch;
 	int64_t command_by_ns, command_until_ns;
 	/* True if this host's vote should be sent to the other nodes at once.
@@ -129,8 +147,11 @@ void meshdate_heard(struct meshdate *date, uint32_t index,
 /* Returns true if a host in `heard` has not sent its first request yet. */
 bool meshdate_awaits(const struct meshdate *date, uint32_t heard);
 
-/* Returns the date for a timeline that continues no earlier one. Without any
- * evidence, that is wall_ns. */
+/*
+ * Returns the date at which the nodes' common time starts, if there is no
+ * earlier time to continue. The hosts' votes decide. Without any evidence, the
+ * result is wall_ns.
+ */
 int64_t meshdate_first_ns(const struct meshdate *date, uint32_t heard,
 			  int64_t raw_ns, int64_t wall_ns);
 
@@ -142,8 +163,11 @@ enum evidence_rank meshdate_judge(struct meshdate *date, uint32_t heard,
 				  int64_t began_ns, int64_t now_ns,
 				  int64_t *to_ns);
 
-/* Call one of these two when this node has begun `epoch`: as a continuation of
- * from_epoch, or at another date. */
+/*
+ * Call one of these two when this node has become the time leader of a new
+ * `epoch`. Call the first if the time continues that of from_epoch, and the
+ * second if it starts at another date.
+ */
 void meshdate_continued(struct meshdate *date, uint64_t from_epoch,
 			uint64_t epoch);
 void meshdate_moved(struct meshdate *date, uint64_t epoch,

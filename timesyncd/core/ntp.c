@@ -18,8 +18,11 @@
  * seconds. The limit keeps a forged kiss from stopping our requests for long.
  */
 #define POLL_MAX 10
-/* The reference id of a cluster without a reference. chronyd and ntpd use only
- * 127.127.1.0 to 127.127.1.3. */
+/*
+ * The NTP reference id with which we serve the cluster's own time, when the
+ * cluster has no source of UTC. chronyd and ntpd use only 127.127.1.0 to
+ * 127.127.1.3.
+ */
 #define REFID_CLUSTER KISS(127, 127, 1, 10)
 /* Our answers put this tag into the fraction of the reference timestamp. The
  * low byte then encodes how much of our error bound the root dispersion leaves
@@ -134,9 +137,12 @@ int64_t ntp_unix_ns(uint64_t stamp)
 	       (int64_t)((rest * NS_PER_SEC + (UINT64_C(1) << 31)) >> 32);
 }
 
-/* Returns the nanoseconds that `code` stands for: the part of a raftfs server's
- * error bound that its root dispersion leaves out. The code is an 8-bit
- * floating-point number, from 1 us to 4026 s, in steps of an eighth. */
+/*
+ * A raftfs server's root dispersion is smaller than its proven error bound, and
+ * `code` encodes the difference. Returns that difference in nanoseconds. The
+ * code is an 8-bit floating-point number, from 1 us to 4026 s, in steps of an
+ * eighth.
+ */
 static int64_t excess_ns(uint32_t code)
 {
 	return (int64_t)(8 + code % 8) * 125 << code / 8;

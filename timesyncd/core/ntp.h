@@ -70,13 +70,16 @@ struct ntp_identity {
  * version 1 to 4. */
 bool ntp_is_question(const struct ntp_packet *packet);
 
-/* Builds the answer to a question that arrived at receive_raw_ns. The answer is
+/*
+ * Builds the answer to a question that arrived at receive_raw_ns. The answer is
  * about to leave at transmit_raw_ns. It carries the time of `clock`, and that
  * time's error as root delay and dispersion. The error is clock->stated_ns,
- * growing by 15 ppm, or the bound if stated_ns is 0. If the clock has no bound,
- * the answer has leap indicator 3 and the time wall_ns. A special reference id
- * marks an epoch that is not UTC. A clock with epoch 0 is a guess at UTC
- * without a proven bound, and gets the id of a local clock.
+ * growing by 15 ppm, or the error bound if stated_ns is 0. If the clock has no
+ * bound, the answer has leap indicator 3 and the time wall_ns.
+ *
+ * If `clock` is the cluster's own time and not UTC, a special reference id says
+ * so. A clock with epoch 0 is an unproven guess at UTC, and gets the reference
+ * id of a local clock.
  *
  * A leap second is announced, and never smeared. Returns false if nothing may
  * be sent, because UTC is ambiguous within seconds of a leap (core/leap.h).
@@ -95,8 +98,10 @@ void ntp_question(uint64_t nonce, struct ntp_packet *question);
 
 enum ntp_verdict {
 	NTP_TAKEN,
-	/* Anybody may have sent the next three; the true answer may still
-	 * come. */
+	/*
+	 * The next three verdicts do not prove that the server sent the packet,
+	 * so its real answer may still come.
+	 */
 	NTP_FOREIGN,   /* not an answer to our question */
 	NTP_MALFORMED, /* too short, or of another mode or version */
 	NTP_LATE,      /* the answer to a question that has timed out */

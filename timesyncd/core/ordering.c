@@ -10,14 +10,19 @@
 /* The clock stays usable for this long after a majority of the nodes last
  * agreed with it. A planned change of leader takes less time. */
 #define CONFIRMED_NS NS_PER_SEC
-/* If the times of two successive epochs are further apart than this, the change
- * counts as a disruption. If one interval covered both, programs that wait out
- * the interval would wait for that whole distance. */
+/*
+ * If the time jumps by more than this at a change of leader (a new epoch),
+ * readers are told of a disruption. A smaller jump is covered by widening the
+ * error interval. For a large jump that would stall programs that wait until
+ * the interval has passed.
+ */
 #define JUMP_NS NS_PER_SEC
 
-/* Returns true if this node leads, but no majority agrees with its clock. In a
- * mesh without Raft, a node leads while a majority hears it, even if that
- * majority follows another epoch. */
+/*
+ * Returns true if this node leads, but no majority agrees with its clock. That
+ * can happen among standalone nodes without Raft. There a node leads while a
+ * majority hears it, even if that majority follows another leader.
+ */
 static bool leads_alone(const struct timesync *t)
 {
 	return t->epoch.leads && state_sources(t) < state_majority(t);
@@ -106,8 +111,10 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 		*last = hull(&old, last, raw_ns);
 }
 
-/* Sets o->shown while the timeline has no error bound. If that is because a new
- * epoch is not measured yet, the old epoch's last clock stays until it expires.
+/*
+ * Sets o->shown while the clock `timeline` has no error bound. After a change
+ * of leader (a new epoch), the new time may just not be measured yet. The
+ * previous leader's last clock then stays in use until it expires.
  */
 static void show_without_bound(struct ordering *o,
 			       const struct timesync_clock *timeline,

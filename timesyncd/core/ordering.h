@@ -26,17 +26,26 @@
 /* All zero at first. */
 struct ordering {
 	struct timesync_clock shown;
-	/* The last clock of the timeline that had a bound. */
+	/*
+	 * The last clock that was passed to ordering_show() and had an error
+	 * bound.
+	 */
 	struct timesync_clock newest;
-	/* The last clock with a bound of each earlier epoch, oldest first. */
+	/*
+	 * For each earlier epoch (one leader's time scale), the last clock that
+	 * had an error bound. The oldest is first.
+	 */
 	struct timesync_clock earlier[ORDERING_EPOCHS];
 	uint32_t earlier_count;
 	/* Counts the epochs that began with a jump of the time. */
 	uint32_t jumps;
 };
 
-/* Returns the clock of the core instance that keeps the timeline. The quality
- * is UNSYNCED if no majority confirms that clock. */
+/*
+ * Returns the published clock of `timeline`, the core instance that keeps the
+ * cluster's internal time. The quality is UNSYNCED if no majority confirms that
+ * clock.
+ */
 struct timesync_clock ordering_confirmed(const struct timesync *timeline);
 
 /* Updates and returns ordering->shown: the clock `timeline`, widened to contain

@@ -38,10 +38,12 @@ static bool is_tight(const struct timesync *t, const struct peer *guide)
 				t->config.target_bound_ns) < PACE_WITNESS_NS;
 }
 
-/* Returns the interval for fast polling of the time master, the peer from which
- * our bound comes. The interval is computed from the bound after the last
- * answer, not from that answer's round trip. So a slow answer, which narrows
- * nothing, is soon followed by another request. */
+/*
+ * Returns the interval for fast polling of the time master, the peer from which
+ * our error bound comes. The interval depends on the bound that we have now,
+ * not on the last round trip. A slow answer does not narrow the bound, so
+ * another request follows it soon.
+ */
 static int64_t fast_interval_ns(const struct timesync *t)
 {
 	return schedule_fast_ns(t->clock.part_delay_ns +
@@ -92,9 +94,11 @@ void pace_set(struct timesync *t, const struct peer *guide)
 	schedule_move(&t->peers[index].schedule, t->steady_ns);
 }
 
-/* Returns true if the peer `id` is the time master, from which our bound comes.
- * A node whose own raw clock defines the timeline has no master, even if
- * t->pace still names one. */
+/*
+ * Returns true if the peer `id` is the time master, from which our error bound
+ * comes. If our own raw clock defines the cluster's time, there is no master,
+ * even if t->pace still names one.
+ */
 static bool is_master(const struct timesync *t, uint32_t id)
 {
 	return id == t->pace.master && !t->epoch.carried;

@@ -77,9 +77,12 @@ static struct interval clock_at_t4(const struct timesync_clock *clock,
 	int64_t half_ns =
 		clock->bound_ns + units_scale_ppb(age_ns, clock->growth_ppb);
 
-	/* The clock that defines the timeline has no drift and no growth, and
-	 * needs no margin. For other clocks, twice the elapsed time allows for
-	 * a peer's raw clock that runs faster than ours. */
+	/*
+	 * The leader's clock defines the cluster's time, so its drift and
+	 * growth are 0, and it needs no margin. For other clocks, the elapsed
+	 * time is doubled, because the peer's raw clock may run faster than
+	 * ours.
+	 */
 	if (pace_ppb != 0)
 		half_ns += units_scale_ppb(2 * elapsed_ns, pace_ppb) + 3;
 	return (struct interval){ middle_ns - half_ns, middle_ns + half_ns };

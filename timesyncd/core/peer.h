@@ -32,22 +32,28 @@
 struct peer_claim {
 	bool valid;
 	uint64_t epoch;
-	/* True if the peer's raw clock defines the epoch's timeline, so that
-	 * the peer's time has no error. */
+	/*
+	 * True if the peer's raw clock defines the cluster's time in `epoch`,
+	 * so that the peer's time has no error.
+	 */
 	bool exact;
 	struct bound_witness witness;
 };
 
 struct peer {
 	uint32_t id;
-	/* Identifies the run of the peer's raw clock, as of its last answer; 0
-	 * before the first answer. */
+	/*
+	 * The server_boot of the peer's last answer; 0 before the first answer.
+	 * It changes when the peer's raw clock may have restarted.
+	 */
 	uint64_t boot;
 	struct filter filter;
 	struct guard_path path;
 	struct schedule schedule;
-	/* For a public server, this decides when to ask, in place of
-	 * `schedule`. */
+	/*
+	 * For a public NTP server, this decides when to ask, in place of
+	 * `schedule`.
+	 */
 	struct polling_server polling;
 	/* The number of requests in a row that brought no usable time. */
 	uint32_t misses;
@@ -70,8 +76,10 @@ struct peer {
 	struct patterns patterns;
 	/* The peer is among those that are asked at present (asking.h). */
 	bool chosen;
-	/* Our raw time at which the peer last asked us, up to a second early; 0
-	 * if no request is noted. */
+	/*
+	 * Our raw time at which the peer last sent us a request; 0 if no
+	 * request is noted. The value may be up to a second too early.
+	 */
 	int64_t asked_us_ns;
 	bool truechimer;
 	/* Our raw time at which this reference was last outvoted; 0 while it
@@ -164,8 +172,10 @@ bool peer_just_contradicted(const struct peer *peer, int64_t raw_ns);
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch,
 			int64_t raw_ns);
 
-/* Return the peer's estimate of the timeline as an offset from our raw clock,
- * and that offset's drift. */
+/*
+ * The first function returns the cluster's time according to this peer, as an
+ * offset from our raw clock. The second returns that offset's drift.
+ */
 int64_t peer_target_at(const struct peer *peer, int64_t raw_ns);
 double peer_target_drift_ppb(const struct peer *peer);
 

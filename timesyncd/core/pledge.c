@@ -1,7 +1,9 @@
-/* A pledge is a node's statement that a clock of its own will stay between a
- * lower and an upper line for some seconds. This file makes our pledges,
- * converts those of other nodes to our raw clock, and finds the interval that
- * covers a majority of them. */
+/*
+ * In a pledge, a node promises that a private clock, which never goes back,
+ * stays between a lower and an upper limit for some seconds. This file makes
+ * our pledges, converts those of other nodes to our raw clock, and finds the
+ * interval that covers a majority of them.
+ */
 #include "timesyncd/core/pledge.h"
 
 #include <sys/param.h>
@@ -10,9 +12,12 @@
 #include "timesyncd/core/state.h"
 #include "timesyncd/core/wallbound.h"
 
-/* The lower and the upper limit that a node announces for its clock (its
- * pledge) diverge from the wall clock's likely rate by this much. While the
- * wall clock stays between the limits, it does not widen any interval. */
+/*
+ * A node announces a lower and an upper limit for its clock (a pledge). The
+ * lower limit runs slower than the wall clock's likely rate by this much, and
+ * the upper limit faster. While the wall clock stays between the limits, the
+ * node's next pledge need not be wider.
+ */
 #define SPREAD_PPB 250000
 /* How long a ClockBound client may keep using a bound that we wrote. The client
  * counts WALLBOUND_LIFE_NS on a clock that may be 10 % slow. */
@@ -139,10 +144,12 @@ static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 {
 	int64_t floor_ns = pledges->floor_ns;
 
-	/* dropped_ns is the highest time that our pledges from before a
-	 * disruption can reach. Use it only after those pledges have expired.
-	 * If it were used earlier, it would widen the intervals of all nodes by
-	 * seconds. */
+	/*
+	 * Our pledges (announced clock limits) were dropped at the last jump of
+	 * our raw clock. dropped_ns is the highest time that their lower limits
+	 * can reach. Use it only after those pledges have expired. If it were
+	 * used earlier, it would widen the intervals of all nodes by seconds.
+	 */
 	if (raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns)
 		floor_ns = MAX(floor_ns, pledges->dropped_ns);
 	for (uint32_t i = 0; i < PLEDGE_KEPT; i++) {
@@ -172,10 +179,13 @@ static void meet(struct pledge *next, const struct pledge *old, int64_t raw_ns)
 			low_at(old, raw_ns) - high_at(next, raw_ns);
 }
 
-/* Returns the latest time that a majority of the nodes' wall clocks has
- * reached. A restart may have forgotten pledges of this node that are still in
- * force. So only reports from PLEDGE_LIFE_NS after the restart count. The
- * result is negative until a majority has sent such reports. */
+/*
+ * Returns the latest time that a majority of the nodes' wall clocks has
+ * reached. After pledge_restart(), clock limits that this node announced
+ * earlier are forgotten, but stay in force for up to PLEDGE_LIFE_NS. So a
+ * node's report counts only if it was made after that period. The result is
+ * negative until a majority has sent such reports.
+ */
 static int64_t most_walls_ns(const struct pledges *pledges,
 			     const struct pledge *next,
 			     const struct timesync *timeline)
@@ -212,9 +222,12 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 	const int64_t most_ns = most_walls_ns(pledges, &next, timeline);
 
 	pledges->floor_ns = floor_at(pledges, raw_ns);
-	/* Cap the lower limit at the time that most wall clocks have reached. A
-	 * lower limit raises floor_ns on all nodes for ever, so one wall clock
-	 * that is ahead must not set it. */
+	/*
+	 * Keep our lower limit at or below the time that most wall clocks have
+	 * reached. Every announced lower limit raises floor_ns on all nodes,
+	 * and floor_ns never falls. So a single wall clock that is ahead must
+	 * not decide the limit.
+	 */
 	if (most_ns >= 0) {
 		next.offset.low_ns = MIN(wall_ns, most_ns) - raw_ns;
 		next.offset.high_ns = MAX(wall_ns, pledges->floor_ns) - raw_ns;

@@ -24,10 +24,12 @@
 #define PLEDGE_KEPT	64
 #define PLEDGE_BYTES	72u
 
-/* A node's statement that, until until_ns, a rising clock of its own stays
- * between two lines. The lines begin at the two ends of `offset`, and have the
- * two rates of `rate`. Instants, offsets and rates refer to this host's raw
- * clock. */
+/*
+ * A node's promise that a private clock, which never goes back, stays between
+ * two limits until until_ns. At asof_ns the limits are the two ends of
+ * `offset`. They then move at the two rates of `rate`. Instants, offsets and
+ * rates refer to this host's raw clock.
+ */
 struct pledge {
 	/* The id of the node that made the pledge; 0 in our own pledges. */
 	uint32_t node;
@@ -56,8 +58,11 @@ struct pledges {
 	/* The highest time that the lower limit of any node's pledge is known
 	 * to have reached. Our new upper limits begin no lower than this. */
 	int64_t floor_ns;
-	/* The highest time that the lower limits of our pledges from before a
-	 * disruption can reach. Those pledges themselves were dropped. */
+	/*
+	 * Our own pledges are dropped when our raw clock jumps. This is the
+	 * highest time that the lower limits of those dropped pledges can
+	 * reach.
+	 */
 	int64_t dropped_ns;
 	struct pledge own[PLEDGE_KEPT];
 	uint32_t newest;

@@ -12,9 +12,11 @@
 /* The interval between rounds of requests is at most the time since the first
  * round, divided by this. So the interval grows gradually. */
 #define GROWTH_PARTS 8
-/* Rounds of requests are timed so that this many answers, of all servers
- * together, arrive before our clock has wandered by as much as the network's
- * noise (ensemble_memory_s()). */
+/*
+ * Sets the polling interval. Within ensemble_memory_s(), our clock wanders by
+ * as much as the network's noise. In that time this many answers should arrive,
+ * from all servers together.
+ */
 #define MEMORY_ANSWERS 4.0
 /* With less jitter than this, one round of requests within ensemble_memory_s()
  * is enough. More rounds would gain only microseconds. */
@@ -148,8 +150,11 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 	t->refresh_ns = raw_ns;
 	relay->claim.valid = false;
 	schedule_hurry(&relay->schedule, raw_ns);
-	/* Mark the public servers that never answered this node as having
-	 * agreed. Only such a source may challenge our bound (dispute.h). */
+	/*
+	 * Only a source that has agreed with us before may contradict our error
+	 * bound and open a dispute (dispute.h). Allow that also to the public
+	 * servers that have never answered this node.
+	 */
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		if (t->config.peer_public[i] && t->peers[i].heard_ns == 0)
 			t->peers[i].party.agreed = true;

@@ -22,9 +22,12 @@
  * its path is asymmetric and its own sources err. No exchange can measure that
  * bias. */
 #define BIAS_OF_DISTANCE 0.1
-/* New answers of public servers move the estimate by up to CALM_SIGMAS standard
- * deviations through noise alone. The published clock follows so small a move
- * slowly, within the fraction CALM_OF_MEMORY of ensemble_memory_s(). */
+/*
+ * Noise in the answers of public servers moves the estimate by up to
+ * CALM_SIGMAS standard deviations. The published clock follows so small a move
+ * slowly. It takes CALM_OF_MEMORY times ensemble_memory_s(), the time for which
+ * a measurement stays useful.
+ */
 #define CALM_SIGMAS    4.0
 #define CALM_OF_MEMORY 0.125
 
@@ -87,12 +90,17 @@ static struct estimate estimate_by(const struct peer *peer, int64_t raw_ns)
 	};
 }
 
-/* Returns the estimate of the time through `peer`, which is not the peer that
- * we mainly follow (`guide`). The peer changes its drift every second. So its
- * time is taken as of its last answer, and continued with the guide's drift.
- * The peer's own measurement adds an error, which is assumed to be like the
- * noise of our measurement of the guide. A suspected delay on our path to the
- * guide is not added, because the peer has its own path. */
+/*
+ * Returns the estimate of the time according to `peer`, which is not the peer
+ * that we mainly follow (`guide`). The peer changes its drift every second. So
+ * its time is taken as of its last answer, and continued with the guide's
+ * drift.
+ *
+ * The peer has itself only measured the time, which adds an error. That error
+ * is assumed to equal the noise of our own measurement of the guide. It leaves
+ * out any suspected delay on our path to the guide, because the peer uses
+ * another path.
+ */
 static struct estimate estimate_beside(const struct peer *peer, int64_t raw_ns,
 				       const struct peer *guide)
 {
@@ -346,10 +354,13 @@ static void fit_servers(struct timesync *t)
 			     AGREE_SIGMAS * guess->drift_sigma_ppb);
 }
 
-/* Makes the published clock follow a public server's small moves slowly. A fast
- * slew after each answer would add noise to the rate of every host. The slew
- * pauses when an answer is missing. Other nodes cannot tell the slew from the
- * rate, and would otherwise keep slewing through a holdover. */
+/*
+ * Makes the published clock follow small changes of a public server's time
+ * slowly. A fast slew after each answer would add noise to the rate of every
+ * host. The slew pauses while the server does not answer. Other nodes copy our
+ * published rate, slew included, and would otherwise keep that slew for as long
+ * as they have no source.
+ */
 static void calm_line(struct timesync *t, const struct peer *guide)
 {
 	const struct ensemble_member *member = &guide->filter.member;
@@ -366,10 +377,13 @@ static void calm_line(struct timesync *t, const struct peer *guide)
 			guide->misses > 0 ? INFINITY : calm_s);
 }
 
-/* Returns the interval that contains the clocks of all agreeing sources whose
- * stratum is no higher than that of `guide`. Unlike the proven interval, it
- * leaves out the sources' own bounds. A time outside this interval certainly
- * differs from all those clocks, even if somebody delays packets. */
+/*
+ * Returns the interval that contains the published times of all agreeing
+ * sources whose stratum is no higher than that of `guide`. It allows for our
+ * error in measuring those times, but not for the sources' own error bounds. A
+ * time outside this interval certainly differs from all those sources, even if
+ * somebody delays packets.
+ */
 static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
 {

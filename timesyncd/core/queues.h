@@ -44,10 +44,13 @@ void queues_add(struct queues *queues, uint32_t number,
  * higher of the two middle values. */
 int64_t queues_median(const int64_t *values, uint32_t count);
 
-/* What one packet tells about a "wall": the one-way time that packets would
- * measure without any queue (corridor.h). The wall's prior is normal with the
- * mean 0, and all values are in sigmas of that prior. The packet measured
- * `excess`, and passed an exponential queue with the mean `queue`. */
+/*
+ * The Bayesian update after one packet. The unknown is the "wall": the one-way
+ * time that a packet would measure without queueing (corridor.h). Its prior is
+ * normal with the mean 0, and all values are in sigmas of that prior. `excess`
+ * is the one-way time that the packet measured. `queue` is the mean of the
+ * exponential queueing delay.
+ */
 struct queues_posterior {
 	double mean, variance; /* of the wall, after the packet */
 	/* How well the prior predicted the packet: the logarithm of the

@@ -8,8 +8,11 @@
 /* A measured mean rate is exact enough when its range is no wider than
  * growth_ppb divided by this. */
 #define EXACT_PARTS 128
-/* A measurement is replaced as the starting point (mark) for the mean rate at
- * this age, because temperature changes a rate within hours. */
+/*
+ * The mean rate is measured from an earlier sample, the mark. A mark of this
+ * age is replaced by a newer sample, because temperature changes a rate within
+ * hours.
+ */
 #define MARK_LIFE_NS (7200 * NS_PER_SEC)
 
 int64_t rate_nearest_ppb(struct rate_range range, int64_t ppb)

@@ -23,8 +23,10 @@
 #include "common/units.h"
 #include "timesyncd/core/select.h"
 
-/* The epoch number that marks a clock as UTC. It is above every term of Raft,
- * and standalone nodes never choose it for a timeline of their own. */
+/*
+ * The epoch number that marks a clock as UTC. Other epochs are Raft terms, or
+ * numbers that standalone nodes choose; all of those are lower.
+ */
 #define REFERENCE_EPOCH (UINT64_C(1) << 62)
 
 /* The peer ids of references are above those of nodes: first the host's clock,
@@ -48,30 +50,39 @@ static inline int reference_is_id(uint32_t id)
 /* The state of the references, apart from the times that they tell. All fields
  * but `least` have one bit for each peer index. */
 struct reference_roll {
-	/* References that have no usable answer now, but have not yet missed
-	 * enough requests to count as silent. They count as votes against a
-	 * majority without a member in `trusted`. So the first answer to arrive
-	 * does not decide alone. */
+	/*
+	 * References that have no usable answer now, but have not yet missed
+	 * enough requests to count as silent. They count as votes against,
+	 * unless one of the agreeing references is in `trusted`. So the first
+	 * answer to arrive does not decide alone.
+	 */
 	uint32_t awaited;
-	/* References without an answer that count as votes against any
-	 * majority. Either another node asks them in our place, or no other
-	 * reference has answered since they fell silent. */
+	/*
+	 * References that have no answer, and always count as votes against.
+	 * There are two kinds. Some are not asked, because another node asks
+	 * them for us. The others have fallen silent, and no other reference
+	 * has answered since.
+	 */
 	uint32_t resting;
 	/* References that have answered before, and are silent now. */
 	uint32_t lost;
 	/* References that agreed with the majority last time. */
 	uint32_t trusted;
-	/* References that a majority has contradicted. They cannot form a
-	 * majority just because the other references fall silent. */
+	/*
+	 * References that a majority has contradicted. They do not become the
+	 * majority when the other references fall silent.
+	 */
 	uint32_t outvoted;
 	uint32_t least;	   /* The least number of references that must agree. */
 };
 
-/* Finds the interval on which a majority of the references agrees. That
- * interval replaces the claim of the narrowest agreeing reference, whose index
- * is returned. Without such a majority, returns -1 and marks all references as
- * not heard. gap_ns is peer_gap_ns of struct timesync_config, which is above 0
- * only for references. */
+/*
+ * Finds the interval on which a majority of the references agrees. Picks the
+ * agreeing reference with the narrowest interval, stores the majority's
+ * interval in its element of `voices`, and returns its index. Without a
+ * majority, returns -1 and marks all references as not heard. gap_ns is
+ * peer_gap_ns of struct timesync_config, which is above 0 only for references.
+ */
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		     uint32_t count, const struct reference_roll *roll);
 

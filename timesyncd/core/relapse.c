@@ -5,9 +5,11 @@
 
 #include "common/units.h"
 
-/* Up to this many breaks (jumps of a clock) do not mark the clock as
- * unreliable. One pause can count three times: the host sees it, the peers see
- * it, and it may interrupt the new measurement. */
+/*
+ * Up to this many breaks (jumps of a clock) do not mark the clock as
+ * unreliable. A single pause of the machine can cause three: this host detects
+ * it, the peers' answers show it, and it may spoil the next measurement.
+ */
 #define PARDONED    3
 #define DOUBLINGS   6
 #define QUIET_NS    (1500 * NS_PER_MS)

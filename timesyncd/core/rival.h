@@ -17,7 +17,10 @@
 struct rival {
 	int64_t seen_ns;  /* the last sign of a rival */
 	int64_t until_ns; /* when the rival counts as gone */
-	/* Like until_ns, but by the changes of rate alone, without steps. */
+	/*
+	 * What until_ns would be if only the rival's changes of the clock's
+	 * rate counted, and not its steps.
+	 */
 	int64_t steered_until_ns;
 	/* When the clock was last stepped away from the time that we follow. */
 	int64_t stepped_ns;

@@ -9,14 +9,21 @@
 
 #include "timesyncd/core/bound.h"
 
-/* Allowances for rounding. The shift is a line of three segments, each cut to
- * whole nanoseconds. ROUNDING_NS covers that error for one such line and its
- * successor. ROUNDING_PPB covers the product of two rates. */
+/*
+ * Allowances for rounding. The shift, the offset from internal time to cluster
+ * time, is a piecewise linear function with three segments. Each segment is
+ * rounded to whole nanoseconds. ROUNDING_NS covers that error for the present
+ * function and the one that replaces it. ROUNDING_PPB covers the product of two
+ * rates.
+ */
 #define ROUNDING_NS  8
 #define ROUNDING_PPB 2
-/* How far an old epoch's time may be ahead of the next epoch's, if this node
- * learnt late of the change. It is half of the widest usable bound; a drift of
- * 200 ppm gains this much in 40 minutes. */
+/*
+ * A node that learns late of a new leader continues the old leader's time,
+ * which may drift ahead of the new leader's. This is the largest such lead that
+ * is slewed away. It is half of the widest usable error bound; a drift of 200
+ * ppm gains this much in 40 minutes.
+ */
 #define GAINED_MAX_NS (500 * NS_PER_MS)
 /* The largest drift plus growth of the bound that a clock may have. The clock
  * page can store only rates below 50 %. */
@@ -83,8 +90,10 @@ bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
 
 /* --- one sample --- */
 
-/* Returns a duration on the raw clock in which the timeline advances by at most
- * stamps_ns. */
+/*
+ * Returns a duration on the raw clock in which the cluster's internal time
+ * (`timeline`) advances by at most stamps_ns.
+ */
 static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 {
 	const int64_t fastest_ppb =
@@ -94,19 +103,24 @@ static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 	       units_scale_ppb(stamps_ns, MIN(fastest_ppb, PPB));
 }
 
-/* Returns how far rate_ppb is from the middle of the line's band. The band is
- * the range within which later log entries may change the line's rate. */
+/*
+ * Later log entries may change the rate of `line` only within a certain range,
+ * its band. Returns how far rate_ppb is from the middle of that band.
+ */
 static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
 {
 	return llabs(rate_ppb -
 		     shiftline_band_ppb(line->rate_ppb[SHIFTLINE_BENDS]));
 }
 
-/* Returns how far the rate of the shift (cluster time minus the timeline) may
- * differ from rate_ppb while the published clock is valid. The rate can change
- * at a bend of held->line, and after held->until_ts_ns. If that point is far
- * enough ahead, it is not counted. Instead *life_ns is set so that the clock
- * expires there, and the page is rewritten before that. */
+/*
+ * The shift (cluster time minus the timeline) now changes at rate_ppb. Returns
+ * how far its rate may differ from that while the published clock is valid. The
+ * rate can change where a segment of held->line ends (a bend), and after
+ * held->until_ts_ns. A change that is far enough ahead is left out of the
+ * result. *life_ns is then set so that the clock expires at that change; the
+ * clock is published again before that.
+ */
 static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
 			      const struct shiftline_guarantee *held,
 			      struct interval stamp, int64_t rate_ppb,
@@ -152,9 +166,11 @@ static struct timesync_clock rebase(const struct timesync_clock *timeline,
 	return clock;
 }
 
-/* Turns *clock from the timeline into cluster time, by adding the shift
- * held->line. Returns false if the sum is no valid time, or if its rate is too
- * large for the clock page. */
+/*
+ * Turns *clock from the cluster's internal time into cluster time, by adding
+ * the offset that held->line gives. Returns false if the sum is no valid time,
+ * or if its rate is too large for the clock page.
+ */
 static bool add_shift(struct timesync_clock *clock,
 		      const struct shiftline_guarantee *held,
 		      struct interval stamp)
@@ -278,9 +294,11 @@ static void show_shifted(struct scale *scale,
 		show_nothing(scale, timeline, raw_ns);
 }
 
-/* Returns true if cluster time equals the timeline, with no shift to add. That
- * holds in a mesh of standalone nodes, for UTC on a follower, and under a
- * leader of an earlier release. */
+/*
+ * Returns true if the guarantee says that cluster time always equals the
+ * measured time, with no offset to add. That holds among standalone nodes, on a
+ * follower that measures UTC, and under a leader of an earlier release.
+ */
 static bool is_plain(const struct shiftline_guarantee *guarantee)
 {
 	return guarantee->line.serial == 0 &&

@@ -29,12 +29,17 @@
 /* All zero at first. */
 struct scale {
 	struct shiftline_guarantee held;
-	/* The timeline's disruption counter when `held` was learnt. */
+	/*
+	 * The disruption counter of the cluster's internal clock (the timeline)
+	 * at the time when `held` was stored.
+	 */
 	uint32_t held_disruptions;
 	struct timesync_clock shown;
-	/* `shown` was made from this epoch and disruption counter of the
-	 * timeline. `steps` is how often the shift (cluster time minus the
-	 * timeline) had jumped by then. */
+	/*
+	 * The epoch and the disruption counter of the internal clock (the
+	 * timeline) from which `shown` was computed. `steps` is how often the
+	 * offset from that clock to cluster time had jumped by then.
+	 */
 	uint64_t timeline_epoch;
 	uint32_t timeline_disruptions;
 	uint32_t steps;
@@ -50,10 +55,13 @@ struct scale {
 bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
 		 const struct shiftline_guarantee *guarantee);
 
-/* Sets *agreed to the longest-lasting guarantee that more than half of the
- * `count` guarantees support, by having the same line for at least as long.
- * Returns false if there is none. So a minority of sources that lies cannot
- * move a follower's time. */
+/*
+ * Chooses among the `count` guarantees that the sources have sent. One
+ * guarantee supports another if it has the same line and lasts at least as
+ * long. Sets *agreed to the longest-lasting one that more than half support.
+ * Returns false if there is none. So a minority of lying sources cannot move a
+ * follower's time.
+ */
 bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
 		  struct shiftline_guarantee *agreed);
 

@@ -35,7 +35,8 @@ enum select_verdict {
 	SELECT_NOTHING,	   /* there is no usable claim, not even our own */
 	/* `truth` is an interval on which the claims agree */
 	SELECT_AGREED,
-	SELECT_ALONE,	   /* Only our own last interval, aged to now, is left. */
+	/* Only our own last interval, extrapolated to now, is left. */
+	SELECT_ALONE,
 	/* The leader or a majority contradicts our own interval. */
 	SELECT_SELF_BROKE,
 	SELECT_LEADER_BROKE,

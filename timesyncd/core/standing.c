@@ -7,21 +7,28 @@
 
 #include "timesyncd/core/state.h"
 
-/* The bits of a node's stance, which describes its wall clock in each answer.
- * LATER and EARLIER compare that clock with the cluster's time. Earlier
- * releases know only LATER. */
+/*
+ * Each answer of a node has bits that describe its wall clock (its "stance").
+ * LATER and EARLIER say that this clock is ahead of or behind the cluster's
+ * time. Earlier releases know only LATER.
+ */
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
 #define WORTH_SHIFT 17 /* three bits: enum evidence_worth plus 1 */
-/* The node's last UTC agrees with the cluster's time. */
+/*
+ * The node has lost its references, but its last estimate of UTC agrees with
+ * the cluster's time.
+ */
 #define HOLDS_UTC (1u << 20)
 /* The bits that are sent to followers. */
 #define GRADE_SHIFT 20 /* two bits: enum standing_grade */
 #define MOVED	    (1u << 22)
 #define UNSERVED    (1u << 23)
 
-/* Without a jump, the cluster's time departs from its earlier course by at most
- * this rate, unless an oscillator is bad. */
+/*
+ * The cluster's time may deviate from its extrapolated value at this rate. A
+ * larger deviation means a jump, or a bad oscillator.
+ */
 #define APART_PPB 1000000
 
 static const struct aim_wait at_once = {0};
@@ -83,10 +90,12 @@ struct poll {
 	bool complete; /* no node is absent */
 };
 
-/* Weighs the wall clocks of this node and its peers as evidence for the date.
- * Each clock is described by its `stance` bits. The peers that are asked count
- * as the whole cluster, because more peers are asked while one of them is
- * silent. */
+/*
+ * Weighs the wall clocks of this node and its peers as evidence for the date.
+ * Each clock is described by its `stance` bits. Because of max_peers, only some
+ * peers may be asked; majorities are counted among those. That is safe, because
+ * more peers are asked while one of them is silent.
+ */
 static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 			      int64_t time_ns, int64_t past_ns)
 {
@@ -163,10 +172,13 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 		return own.worth == EVIDENCE_SET ? for_peers : at_once;
 	if (own_ns < poll.verdict.floor_ns)
 		return for_peers;
-	/* Most clocks disagree with the cluster's time, so wait for that time
-	 * to follow them. A clock within EVIDENCE_FAR_NS waits only for a
-	 * limited time: a cluster with a reference does not follow so small a
-	 * difference. */
+	/*
+	 * Most wall clocks disagree with the cluster's time. Leave this host's
+	 * clock alone, and wait for the cluster's time to move to those clocks.
+	 * If this clock is within EVIDENCE_FAR_NS, the wait is limited: a
+	 * cluster with an external reference does not move for so small a
+	 * difference.
+	 */
 	if (!interval_contains(poll.verdict.date, time_ns))
 		return (struct aim_wait){
 			is_near ? STANDING_PATIENCE_NS : AIM_FOR_EVER,
@@ -212,8 +224,11 @@ static bool most_sources(const struct timesync *t, uint32_t mask,
 	return 2 * count_sources(t, mask, least) > count_sources(t, 0, 0);
 }
 
-/* Sets a follower's grade for the date to the one that most of its agreeing
- * sources state. If no source agrees, as in holdover, the last grade stays. */
+/*
+ * Sets s->grade, which says how certain the cluster's date is, on a host that
+ * is no node. The host takes the grade that most of its agreeing sources state.
+ * If no source agrees, as in holdover, the last grade stays.
+ */
 static void grade_follower(struct standing *s, const struct timesync *t)
 {
 	const uint32_t count = count_sources(t, 0, 0);
@@ -254,11 +269,13 @@ static bool has_jumped(const struct timesync_clock *was,
 		       EVIDENCE_SAME_NS + units_scale_ppb(gap_ns, APART_PPB);
 }
 
-/* Returns true if the cluster has moved its date on purpose, so that all hosts
+/*
+ * Returns true if the cluster has moved its date on purpose, so that all hosts
  * must follow the jump (an "order"). Such a move raises facts->steps. A cold
- * start also makes the time jump, but does not raise that count. The followers
- * of a mesh do not get the count. Their sources send the bit MOVED instead,
- * perhaps only in the next answer. */
+ * start also makes the time jump, but does not raise that count. Hosts that
+ * follow standalone nodes do not get the count. Their sources send the bit
+ * MOVED instead, which may arrive one answer after the jump.
+ */
 static bool is_ordered(const struct standing *s, const struct aim *aim,
 		       const struct timesync *t,
 		       const struct standing_facts *facts)
@@ -338,17 +355,22 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	const int64_t time_ns = now.raw_ns + offset_ns;
 	struct evidence_clock own;
 
-	/* Record the confirmed date of the previous update. That was put off
-	 * until now, so that the steering of the host's clock could first
-	 * accept or refuse the date. */
+	/*
+	 * If the previous update found the cluster's date confirmed, store that
+	 * date in `date` now. The delay lets the code that steers the host's
+	 * clock accept or refuse the date first.
+	 */
 	if (s->backed_ns != 0 && aim->kind != AIM_NONE &&
 	    (date->follows || !facts->steers))
 		hostdate_settle(date, s->backed_ns, false);
 	own = own_clock(date, facts);
 	s->backed_ns = 0;
 	aim->wait = at_once;
-	/* Copy the count of our raw clock's jumps, except on a follower of UTC.
-	 * There t->disruptions also counts the jumps of the sources' UTC. */
+	/*
+	 * Copy the count of our raw clock's jumps. Skip that on a host that is
+	 * no node and gets UTC from its sources. There t->disruptions also
+	 * counts the jumps of the sources' UTC.
+	 */
 	if (!t->config.follows || is_own_time(aim))
 		aim->breaks = t->disruptions;
 	if (aim->kind == AIM_NONE) {

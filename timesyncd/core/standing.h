@@ -32,10 +32,16 @@ enum standing_grade {
 	STANDING_BACKED = 0,
 	/* The hosts' clocks differ, or too few are heard. */
 	STANDING_OPEN = 1,
-	/* The cluster's time only continues a saved date, or the hosts' clocks
-	 * are tied. */
+	/*
+	 * No wall clock supports the cluster's time, which only continues from
+	 * a date saved before the boot. Or the hosts' clocks are split evenly
+	 * between two dates.
+	 */
 	STANDING_DATELESS = 2,
-	/* On a follower: no source serves its time by NTP. */
+	/*
+	 * Only on a host that is no node: none of its sources would give this
+	 * time to NTP clients.
+	 */
 	STANDING_UNSERVED = 3,
 };
 
@@ -50,15 +56,25 @@ struct standing_facts {
 	/* The cluster's own time while users read it in place of lost UTC;
 	 * otherwise NULL. */
 	const struct timesync_clock *fallback;
-	/* True if the time that this host follows is still that of an epoch
-	 * which the peers have left. */
+	/*
+	 * True if the time leader has changed, but this host still continues
+	 * the previous leader's time.
+	 */
 	bool is_old;
 	bool meshed;
-	bool open; /* a mesh's date may still move to that of absent hosts */
+	/*
+	 * True while standalone nodes have not confirmed their date, so that
+	 * absent hosts may still outvote it.
+	 */
+	bool open;
 	/* True if the option follow_wall_clock is off, so that this host's
 	 * clock has no vote on the date. */
 	bool abstains;
-	bool steers; /* the host's clock is steered, or waits to be */
+	/*
+	 * True if this daemon steers the host's clock, even if a correction is
+	 * delayed at present.
+	 */
+	bool steers;
 };
 
 /* All zero at first. */
@@ -68,8 +84,10 @@ struct standing {
 	 * has contradicted it since. */
 	bool confirmed;
 	uint32_t stance;
-	/* The time that this host follows minus raw time, at the last update.
-	 * It is 0 unless the grade was STANDING_BACKED. */
+	/*
+	 * The confirmed date at the last update, as an offset from raw time; 0
+	 * if the grade was not STANDING_BACKED then.
+	 */
 	int64_t backed_ns;
 	/* The cluster's own time at the last update. Its epoch is 0 if there is
 	 * none. */
@@ -78,9 +96,11 @@ struct standing {
 	/* Raw time at which `line` jumped, while it is unknown whether the
 	 * cluster moved its date on purpose; otherwise 0. */
 	int64_t jumped_ns;
-	/* True from a deliberate move of the cluster's date until absent hosts
-	 * can no longer undo it. This host's clock then stops voting for its
-	 * old date. */
+	/*
+	 * True from a deliberate move of the cluster's date until absent hosts
+	 * can no longer undo the move. When it ends, this host's wall clock
+	 * stops voting for the old date.
+	 */
 	bool moved;
 	/* Raw time of the last deliberate move of the date; 0 if there was
 	 * none. */

@@ -15,7 +15,11 @@
 #include "timesyncd/core/utc.h"
 
 struct epoch {
-	uint64_t number; /* 0 if there is no timeline yet */
+	/*
+	 * Numbers the leaders whose raw clocks have defined the cluster's
+	 * internal time (the timeline); 0 before the first one.
+	 */
+	uint64_t number;
 	/* The id of the node whose raw clock defines the timeline; 0 if it is
 	 * unknown. */
 	uint32_t leader;
@@ -78,6 +82,7 @@ struct timesync {
 	/* The polling interval for the time master, the peer from which our
 	 * bound comes. */
 	int64_t steady_ns;
+	/* The polling of the time master and of the other peers (pace.h). */
 	struct {
 		/* the time master's id; 0 if there is none yet */
 		uint32_t master;
@@ -86,7 +91,6 @@ struct timesync {
 		/* True while the node is busy, so that busy_bound applies. */
 		bool busy;
 		int64_t others_ns;
-	/* The polling of the time master and of the other peers (pace.h). */
 	} pace;
 
 	struct timesync_clock clock;
@@ -111,10 +115,12 @@ struct peer *state_peer(struct timesync *t, uint32_t id);
 bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
 
-/* Returns true in a mesh of standalone nodes if the leader's raw clock has just
- * jumped against ours, and the clocks of a majority have not. A node that
- * answers counts for that majority even if it gives no usable time, because a
- * node stops giving its time when it sees that jump. */
+/*
+ * Only for standalone nodes without Raft. Returns true if the leader's raw
+ * clock has just jumped against ours, while the clocks of a majority have not.
+ * A node that answers counts for that majority even if it gives no usable time.
+ * It may have seen the same jump, which makes it stop giving its time.
+ */
 bool state_suspects_carrier(const struct timesync *t, int64_t raw_ns);
 
 /* Returns true if the peer is a reference that counts when the size of the
@@ -127,7 +133,10 @@ bool state_has_vote(const struct timesync *t, const struct peer *peer);
  * not on a follower. */
 bool state_keeps_utc(const struct timesync *t);
 
-/* Returns the raw time at which the option void_after ends the bound. */
+/*
+ * Returns the raw time at which the published clock expires, because no
+ * majority has confirmed it for the time void_after.
+ */
 int64_t state_void_at_ns(const struct timesync *t);
 
 /* Begins a burst of requests to all peers but public servers. */
@@ -139,8 +148,10 @@ void state_hurry_public(struct peer *peer, int64_t raw_ns);
 /* Calls state_hurry(), and state_hurry_public() for each public server. */
 void state_hurry_all(struct timesync *t, int64_t raw_ns);
 
-/* Returns true if t->peers[index] is a node that was a relay at its last
- * answer: SYNCED by references of its own. */
+/*
+ * Returns true if t->peers[index] is a relay for UTC: a node that, in its last
+ * answer, was SYNCED directly to external references.
+ */
 bool state_is_relay(const struct timesync *t, uint32_t index);
 
 #endif

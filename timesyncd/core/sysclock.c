@@ -12,8 +12,11 @@
 
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
-/* The longest time between two checks (looks) of the host's clock. A check runs
- * at a publication of the time, and may just miss one. */
+/*
+ * The longest time between two checks of the host's clock. A check is due about
+ * once a second, but runs only when the time is published, so it may be late by
+ * one publication.
+ */
 #define LOOK_LATEST_NS (2 * NS_PER_SEC)
 /* The slew removes this fraction of the clock's error per second. */
 #define SLEW_SHARE    0.5
@@ -236,17 +239,23 @@ static bool may_step(const struct sysclock *s)
 	       s->start.updates < s->config.step_limit;
 }
 
-/* Returns true if the clock itself has jumped beyond max_change, and so is
- * stepped. With the default max_change, a slew would need weeks. */
+/*
+ * Returns true if the host's clock has jumped by more than max_change, while
+ * the time that it follows has not. The clock is then corrected by a step,
+ * because a slew of the default max_change would need weeks.
+ */
 static bool needs_repair(const struct sysclock *s)
 {
 	return s->config.step_limit != 0 && exceeds_max_change(s, s->away_ns) &&
 	       !is_aim_wild(s, s->away_ns);
 }
 
-/* Returns true if a step back must wait for a new measurement. After an
- * unnoticed pause of the machine, the time that we follow (`aim`) is behind. So
- * if somebody has set the clock ahead of that time, the clock may be right. */
+/*
+ * Returns true if a step back must wait for a new measurement. The machine may
+ * have been paused unnoticed, which leaves the time that we follow (`aim`)
+ * behind. Somebody who has set the clock ahead of `aim` may then have set it
+ * correctly.
+ */
 static bool may_follow_pause(const struct sysclock *s, const struct aim *aim)
 {
 	return s->away_ns < 0 && aim->measured_ns < s->start.set_ns;
@@ -275,7 +284,10 @@ static bool takes_step(struct sysclock *s, const struct aim *aim,
 	return steps;
 }
 
-/* Returns the true seconds until the slew has removed the difference. */
+/*
+ * Returns how many seconds of real time the slew needs to remove the clock's
+ * error s->away_ns.
+ */
 static double slew_s(const struct sysclock *s)
 {
 	const double free_ppb = (double)s->free_ppb;
@@ -355,9 +367,11 @@ static int64_t distance_ns(struct interval time, int64_t wall_ns)
 	return MAX(llabs(wall_ns - time.low_ns), llabs(time.high_ns - wall_ns));
 }
 
-/* Fills in the maxerror and esterror for the kernel. The kernel raises maxerror
- * by 500 us only after each full second. So our value must already cover the
- * clock at its new rate, until our next check. */
+/*
+ * Fills in the maxerror and esterror for the kernel. The kernel adds only 500
+ * us to maxerror, once a second. So our value must already include how far the
+ * clock can drift at its new rate before our next check.
+ */
 static void state_errors(struct sysclock *s, const struct aim *aim,
 			 int64_t away_ns, int64_t half_ns,
 			 struct sysclock_orders *orders)

@@ -56,7 +56,9 @@
 struct sysclock_config {
 	int64_t max_slew_ppb;
 	int64_t step_threshold_ns;
-	/* Steps are allowed in this many first updates; negative for no limit.
+	/*
+	 * The clock may be stepped only during the first step_limit updates;
+	 * negative for no limit.
 	 */
 	int64_t step_limit;
 	int64_t hurry_ppb;  /* the fastest slew */
@@ -70,8 +72,10 @@ struct sysclock {
 	/* The learnt rate of the kernel's clock against raw time, at frequency
 	 * 0. */
 	double base_ppb;
-	/* The last rate_ppb without its slew, from when the clock last followed
-	 * its target time. */
+	/*
+	 * The rate that keeps the clock running with its target time, without a
+	 * slew. It is used alone while the clock is not being corrected.
+	 */
 	int64_t free_ppb;
 	bool looked;
 	/* Raw time, the wall clock, and the target time minus the wall clock,
@@ -93,12 +97,18 @@ struct sysclock {
 	 * checked five times a second. */
 	bool hurry;
 	int64_t maxerror_us; /* the value last given to the kernel */
-	/* How far the clock is ahead because it has jumped itself, and not
-	 * because its target time has. */
+	/*
+	 * The part of the clock's error that comes from jumps of the host's
+	 * clock, as opposed to jumps of its target time. Positive if the clock
+	 * is ahead.
+	 */
 	int64_t own_ns;
-	/* A raw time, or 0. Until the target time has a measurement that is at
-	 * least this new, the whole difference counts as a jump of the host's
-	 * clock (own_ns). */
+	/*
+	 * Set to the raw time after a suspend, or after a deliberate move of
+	 * the cluster's date; otherwise 0. Until the target time has been
+	 * measured at or after this time, the clock's whole error counts as
+	 * own_ns.
+	 */
 	int64_t astray_ns;
 	/* The counters aim->orders and aim->breaks at the last check, to detect
 	 * a new jump of the cluster's date or of our raw clock. */

@@ -1,5 +1,9 @@
-/* Runs a follower's second instance of the clock core, which measures the
- * sources' timeline. That instance adopts the epoch that most sources state. */
+/*
+ * Runs a second instance of the clock core on a follower, a host that is no
+ * node. The main instance may measure UTC; this one measures the cluster's
+ * internal time (the timeline). It follows the leader and epoch that most
+ * sources state.
+ */
 #include "timesyncd/core/tierline.h"
 
 #include <string.h>
@@ -54,10 +58,12 @@ static uint64_t of_most(const uint64_t *values, uint32_t count)
 	return 0;
 }
 
-/* Returns true, and fills *event, if most sources state another epoch or leader
- * than `line` has. Sources state only a timeline that a majority of the nodes
- * confirms. So a lower epoch than ours means a new cluster, and is adopted once
- * no source agrees with our epoch. */
+/*
+ * Returns true, and fills *event, if most sources state another epoch or leader
+ * than `line` has. A source states an epoch only if a majority of the nodes
+ * confirms it. So a lower epoch number than ours means that the cluster was
+ * created anew. That epoch is adopted once no source agrees with our epoch.
+ */
 static bool adopt_epoch(struct timesync *line, const struct follower *f,
 			struct timesync_event *event)
 {

@@ -1,8 +1,10 @@
-/* Measures the timeline on a follower, which ordering.h needs.
+/*
+ * Measures the cluster's internal time (the timeline) on a follower, a host
+ * that is no node. ordering.h needs that time.
  *
  * A follower's main instance of the clock core measures the clock that its
- * sources show, which may be UTC. This second instance measures their timeline.
- * It has the same sources and shares every exchange, as in layers.h.
+ * sources give to users, which may be UTC. This second instance measures their
+ * timeline. It has the same sources and shares every exchange, as in layers.h.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_TIERLINE_H
 #define RAFTFS_TIMESYNCD_CORE_TIERLINE_H
@@ -18,9 +20,12 @@ struct timesync *tierline_new(const struct timesync *first, int64_t raw_ns);
 void tierline_configure(struct timesync *line,
 			const struct timesync_config *config);
 
-/* Call after the main instance `first` has taken `event`; this adds to that
- * step's effects. If the event is an exchange, `told` is the timeline that the
- * source sent. Otherwise it is NULL. */
+/*
+ * Passes `event` to the second instance `line`, after the main instance `first`
+ * has taken it. Adds to the *effects of that step. If the event is an exchange,
+ * `told` is the cluster's internal time that the source sent. Otherwise it is
+ * NULL.
+ */
 void tierline_step(struct timesync *line, struct timesync *first,
 		   struct follower *follower,
 		   const struct timesync_event *event,

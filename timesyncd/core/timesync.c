@@ -256,10 +256,12 @@ static void recall_silent(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-/* Counts a request that brought no usable time. One miss before a reference
- * counts as silent, the other references are asked at once. A silent reference
- * is left out of the vote only if another one has answered since
- * (state_has_vote()). */
+/*
+ * Counts a request that brought no usable time. If one more miss would mark
+ * this reference as silent, the other references are asked at once. Their
+ * answers are needed, because a silent reference leaves the vote only after
+ * another one has answered (state_has_vote()).
+ */
 static void note_miss(struct timesync *t, int64_t raw_ns, struct peer *peer)
 {
 	if (peer->misses++ == 0)
@@ -428,8 +430,12 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		t->epoch.offset_ns = event->epoch.anchor_ts_ns -
 				     event->epoch.anchor_raw_ns;
 		t->majority_ns = event->raw_ns;
-		/* The anchor, which ties the timeline to our raw clock, ends a
-		 * disruption only if it was set after that disruption. */
+		/*
+		 * The anchor is the raw time at which the leader fixed the
+		 * cluster's time to its raw clock. If our raw clock has jumped,
+		 * only an anchor from after that jump makes our time valid
+		 * again.
+		 */
 		if (event->epoch.anchor_raw_ns >= t->trust_since_ns)
 			t->disrupted = false;
 	}

@@ -64,8 +64,10 @@ struct timesync_clock {
 	uint32_t growth_ppb;
 	int64_t void_after_ns; /* Raw time from which the clock is UNSYNCED. */
 	uint32_t disruptions;
-	/* 1 for the node whose raw clock defines the timeline, and one more for
-	 * each hop from that node; 0 if it is not stated. */
+	/*
+	 * 1 for the node whose raw clock defines the cluster's time, and one
+	 * more for each hop from that node; 0 if it is not stated.
+	 */
 	uint32_t stratum;
 	enum timesync_leap leap;
 	/* Counts the steps back of UTC. Readers see them as disruptions. */
@@ -85,10 +87,13 @@ struct timesync_clock {
 	/* The distance of the published time from the middle of the proven
 	 * interval. */
 	int64_t part_unslewed_ns;
-	/* The bound is symmetric, but the proven interval need not be. Its low
-	 * and its high end are nearer than the bound by these amounts: by _ns
-	 * at asof_ns, and growing by _ppb (core/bound.h). 0 means that the end
-	 * is at the bound. */
+	/*
+	 * The error bound is symmetric, but the proven interval need not be.
+	 * The low and the high end of that interval lie inside the bound by
+	 * these distances, the insets (core/bound.h). An inset is *_inset_ns at
+	 * asof_ns, and grows by *_inset_ppb. 0 means that the end is at the
+	 * bound.
+	 */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 };
@@ -140,7 +145,10 @@ enum timesync_event_type {
 	 * it. */
 	TIMESYNC_EV_SERVED,
 	TIMESYNC_EV_TIMEOUT,	/* no answer within config.timeout_ns */
-	TIMESYNC_EV_EPOCH,	/* the consensus page names a leader and epoch */
+	/*
+	 * A leader and its epoch were named, by raftd or by standalone nodes.
+	 */
+	TIMESYNC_EV_EPOCH,
 	/* Our raw clock broke, as in a suspend or a pause of the machine. */
 	TIMESYNC_EV_DISRUPTION,
 	/* Ask all peers now, because their last answers are outdated. */
@@ -215,7 +223,10 @@ struct timesync_config {
 	uint32_t history_size;
 	/* The number of exchanges in each poll of a peer; 0 means 1. */
 	uint32_t burst;
-	/* rho: by how much the rates of two ordinary raw clocks may differ. */
+	/*
+	 * By how much the rates of two ordinary raw clocks may differ. Other
+	 * comments call this rho.
+	 */
 	uint32_t max_rate_ppb;
 	/* How far a clock's rate may be from its measured mean; 0 means
 	 * max_rate_ppb. */
@@ -278,9 +289,11 @@ void timesync_step(struct timesync *timesync,
 		   const struct timesync_event *event,
 		   struct timesync_effects *effects);
 
-/* Call when the peer has sent a request, which shows that it is alive.
- * `unsynced` means that the peer has no bound for the timeline. No step needs
- * to follow. */
+/*
+ * Call when the peer has sent a request, which shows that it is alive.
+ * `unsynced` means that the peer has no usable cluster time. The caller need
+ * not call timesync_step() afterwards.
+ */
 void timesync_asked_by(struct timesync *timesync, uint32_t peer, bool unsynced);
 
 /* Call when somebody has set the host's clock. The next step then asks all
@@ -302,8 +315,10 @@ static inline bool timesync_has_bound(const struct timesync_clock *clock,
 	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
 }
 
-/* Like timesync_clock_at(), but as narrow as is proven. The middle of this
- * interval is not the estimate. */
+/*
+ * Like timesync_clock_at(), but returns the exact proven interval, which may be
+ * narrower. The middle of this interval is not the estimate.
+ */
 struct interval timesync_clock_ends_at(const struct timesync_clock *clock,
 				       int64_t raw_ns);
 
@@ -377,8 +392,10 @@ timesync_corrections(const struct timesync *timesync, int64_t raw_ns);
  * packet, which tells the exact departure time of the answer (core/pace.h). */
 bool timesync_wants_follow_up(const struct timesync *timesync, uint32_t peer);
 
-/* Returns the range that the bound assumes for the rate of the epoch's time
- * against our raw clock. */
+/*
+ * Returns the range of rates that the measured time may have against our raw
+ * clock. The error bound assumes this range.
+ */
 struct rate_range timesync_rate(const struct timesync *timesync);
 
 /* Returns the present polling interval for the time master, the peer from which

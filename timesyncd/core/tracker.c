@@ -29,17 +29,23 @@
  * straight-line fit (corridor.h) by this many mean queueing delays. The
  * tracker's value then belongs to a former route. */
 #define ASTRAY_QUEUES 0.5
-/* The tracker is inaccurate at its start, so one direction must have queued
- * longer for this time before one_way is set. */
+/*
+ * one_way is set only after one direction has had far longer queues for this
+ * time. The delay is needed because the tracker is inaccurate at its start.
+ */
 #define ONE_WAY_NS (60 * NS_PER_SEC)
 /* This many slow round trips in a row mean a longer route, and not a queue. */
 #define DETOUR_TRIPS 10u
-/* After queues have proved to be temporary, one_way stays off for this many
- * points. */
+/*
+ * If the long queues in one direction prove to be temporary, tracker->one_way
+ * stays false for this many exchanges.
+ */
 #define PASSING_POINTS 1024u
-/* With one_way, the tracker restarts only if its offset is this many mean
- * queueing delays from that of the straight-line fit (corridor.h). That fit is
- * itself so far off at times. */
+/*
+ * While one direction has far longer queues (one_way), the straight-line fit of
+ * corridor.h can be off by this many mean queueing delays. So the tracker then
+ * restarts only if its offset differs from that fit by more.
+ */
 #define LOPSIDED_QUEUES 4.0
 /* A round trip has met no queue (is "clear") if it exceeds the least one by
  * less than CLEAR_NS and less than CLEAR_QUEUES mean queues. */
@@ -238,11 +244,13 @@ static bool is_always_queued(const struct corridor *corridor)
 		       CLEAR_MOST;
 }
 
-/* Returns true if one direction has a lasting queue. Few round trips are then
- * as short as they would be without that queue. If most are that short, the
- * queue is only temporary, and the straight-line fit `corridor` has enough good
- * points to outlast it. A longer route must be ruled out too, because the
- * tracker would take it for a change of the clock's offset. */
+/*
+ * Returns true if one direction has a lasting queue, so that at least half of
+ * the round trips are delayed. If most round trips are short, the queue is only
+ * temporary; the straight-line fit `corridor` then has enough good points. Also
+ * returns false if all recent round trips are very long. That means a longer
+ * route, which the tracker would take for a change of the clock's offset.
+ */
 static bool is_queued_one_way(struct tracker *tracker,
 			      const struct corridor *corridor)
 {

@@ -50,7 +50,7 @@ struct tscline_point {
 	uint32_t shift;
 };
 
-/* Forget everything but the count of breaks. */
+/* Forgets all readings and the rate, but keeps the counter line->breaks. */
 void tscline_reset(struct tscline *line);
 
 /* Adds a reading. Returns false if it does not lie on one line with the earlier

@@ -8,8 +8,11 @@
 #include "timesyncd/core/exchange.h"
 #include "timesyncd/core/reference.h"
 
-/* The good answers after which the gap between requests is halved. Each kiss of
- * death RATE doubles the number, even the first kiss. */
+/*
+ * After a kiss of death RATE, the gap between requests is halved again after a
+ * number of good answers. These are the limits of that number. Each kiss
+ * doubles it, even the first kiss.
+ */
 #define GOOD_NEEDED_LEAST 2u
 #define GOOD_NEEDED_MOST  256u
 

@@ -69,11 +69,14 @@ static bool can_ask_references(const struct timesync *t)
 	return false;
 }
 
-/* Chooses a relay to follow: a node that has UTC from references of its own.
- * Returns the best relay's index, and replaces its interval in `voices` by the
- * one on which most relays agree. Returns -1 if the relays have no majority. A
- * relay that contradicts our own last interval (`self`) may be broken. Such a
- * relay counts only if this node has no references with which to check it. */
+/*
+ * Chooses a relay to follow: a node that gets UTC directly from external
+ * references. Returns the best relay's index, and replaces its interval in
+ * `voices` by the one on which most relays agree. Returns -1 if the relays have
+ * no majority. A relay that contradicts our own last interval (`self`) may be
+ * broken. Such a relay counts only if this node has no references with which to
+ * check it.
+ */
 static int choose_relay(const struct timesync *t,
 			const struct select_voice *self,
 			struct select_voice *voices)
@@ -98,11 +101,13 @@ static int choose_relay(const struct timesync *t,
 	return chosen;
 }
 
-/* Copies `voices` to `witnesses`, for a vote on whether the nodes contradict
- * our references. Only nodes that follow references of their own keep their
- * intervals. The other nodes repeat each other; if they counted, they could for
- * ever defend a time that every reference has left. They remain voters, with an
- * empty interval. */
+/*
+ * Copies `voices` to `witnesses`, for a vote on whether the other nodes
+ * contradict our references. Only nodes that get UTC directly from references
+ * keep their intervals. The remaining nodes only copy each other's time, so
+ * they could go on confirming a time that no reference gives any more. They
+ * still count as voters, but get an empty interval.
+ */
 static void find_witnesses(const struct timesync *t,
 			   const struct select_voice *voices,
 			   struct select_voice *witnesses)
@@ -370,9 +375,11 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 			return;
 		known.claim = got.truth;
 	}
-	/* Begin the handling of a leap second that is due (its window) before
-	 * the vote too. Otherwise a daemon that stalled past midnight would
-	 * take the leap second as withdrawn. */
+	/*
+	 * If a leap second is due, begin to handle it before the vote, as well
+	 * as after. Sources stop announcing it after midnight. So a daemon that
+	 * stalled past midnight would otherwise take it as withdrawn.
+	 */
 	open_window(t, raw_ns, interval_middle_ns(known.claim));
 	take_votes(t, voices, raw_ns + interval_middle_ns(known.claim));
 	open_window(t, raw_ns, interval_middle_ns(known.claim));
@@ -400,9 +407,12 @@ static bool note_seen(struct timesync *t, int64_t raw_ns)
 	struct interval at = timesync_clock_at(
 		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
-	/* Ignore a clock of another epoch. A follower may last have shown its
-	 * sources' substitute for UTC. UTC may be earlier than that time,
-	 * because readers see the change as a disruption. */
+	/*
+	 * Ignore a clock that is not UTC. A follower may last have shown the
+	 * cluster's own time, because its sources had lost UTC. The return to
+	 * UTC is allowed to go back in time, because readers are told of a
+	 * disruption.
+	 */
 	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
 	if (interval_middle_ns(at) > t->utc.seen_ns)

@@ -46,8 +46,11 @@ struct utc {
 	int64_t seen_ns;
 	bool wild; /* True while a large step of UTC waits for confirmation. */
 	int64_t wild_since_ns;
-	/* True if the clock last agreed with a majority of our references, or
-	 * of the nodes that have references of their own. */
+	/*
+	 * True if, at the last selection, the clock agreed with a majority of
+	 * our external references. A majority of the nodes that get UTC
+	 * directly from references counts too.
+	 */
 	bool backed;
 	/* The id of the node from which we take UTC (the relay); 0 if there is
 	 * none. */
@@ -73,9 +76,12 @@ struct utc_verdict {
 	int denied;
 };
 
-/* Decides which interval to believe for UTC, as select_judge() does for a
- * timeline. Changes `voices` to the intervals that count, and sets the target
- * of t->discipline for the publication that follows. */
+/*
+ * Decides which interval to believe for UTC; select_judge() does the same for
+ * the cluster's internal time. Changes `voices` to the intervals that count.
+ * Also tells t->discipline the interval into which the published clock must be
+ * steered.
+ */
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices);
 

@@ -1,5 +1,6 @@
-/* The date file: the saved date, and the history of the host's clock in the
- * boot that wrote it (core/hostdate.h).
+/* The date file saves a date that has certainly been reached, for the next
+ * boot. It also records what has happened to the host's clock during the boot
+ * that wrote the file (core/hostdate.h).
  *
  *	raftfs-date 1
  *	SAVED BOOT WORTH BOOTED SET VOTE FOUND

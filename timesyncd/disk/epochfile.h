@@ -1,7 +1,7 @@
-/* The highest epoch of the mesh that was in force on this node, kept across
- * restarts, so that the node never begins a timeline under the number of
- * another timeline (core/carrier.h). The file is durable before its number is
- * used.
+/* Standalone nodes give each new time leader a new number, the epoch
+ * (core/carrier.h). The epoch file stores the highest number that this node has
+ * used or followed, so that the node does not reuse it after a restart. The
+ * file is durable before its number is used.
  *
  *	raftfs-epoch 1
  *	NUMBER

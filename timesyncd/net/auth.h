@@ -52,9 +52,11 @@ RFS_MUST_USE enum rfs_err auth_check_sized(const struct auth *auth,
 					   const struct timepacket_head *head,
 					   const uint8_t *packet, size_t bytes);
 
-/* The replay window for one boot of one peer, similar to RFC 6479. It accepts
- * each counter once, and no counter that is more than REPLAY_WINDOW behind the
- * highest. */
+/*
+ * The replay window, similar to RFC 6479. Each peer has one, which is reset
+ * when the peer restarts. It accepts each packet counter once, and no counter
+ * that is more than REPLAY_WINDOW behind the highest.
+ */
 #define REPLAY_WINDOW 1024u
 
 struct replay {

@@ -49,13 +49,20 @@ struct packet_answer {
 	bool has_utc;
 	/* Only the low 16 bits of utc.disruptions are sent. */
 	struct timesync_clock utc;
-	uint32_t hears; /* the nodes that the server hears (core/carrier.h) */
+	/*
+	 * Bits that say which nodes the server hears (core/carrier.h), and how
+	 * its wall clock compares with the cluster's time (core/standing.h).
+	 */
+	uint32_t hears;
 	/* previous_t3_ns is the kernel's departure stamp of the earlier reply
 	 * that had previous_nonce; 0 if it is unknown. */
 	uint64_t previous_nonce;
 	int64_t previous_t3_ns;
-	/* An exchange that the server began with the asker: its nonce (0 if
-	 * there is none), T1, and the time to T4. */
+	/*
+	 * The server's report of an earlier exchange in the opposite direction,
+	 * in which the server asked. It has that exchange's nonce (0 if there
+	 * is none), its T1, and the time from T1 to T4.
+	 */
 	uint64_t asked_nonce;
 	int64_t asked_t1_ns;
 	uint32_t asked_elapsed_ns; /* T4 - T1 */

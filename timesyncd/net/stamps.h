@@ -50,7 +50,8 @@ void stamps_note_rate(int64_t rate_ppb, int64_t raw_ns);
 /* What happened to the clocks between two calls of stamps_read(). */
 enum stamps_finding {
 	STAMPS_FINE,
-	STAMPS_WALL_STEPPED,  /* somebody set the wall clock; raw is as it was */
+	/* Somebody has set the wall clock; the raw clock is unaffected. */
+	STAMPS_WALL_STEPPED,
 	/* The wall clock was slewed too fast to convert kernel stamps; the raw
 	 * clock is unaffected. */
 	STAMPS_WALL_SLEWED,

@@ -17,7 +17,10 @@
 
 struct clockbound_host {
 	void *ctx;
-	/* Cluster time; UNSYNCED while it has fallen back from UTC. */
+	/*
+	 * Returns cluster time. The result is UNSYNCED while cluster time
+	 * should be UTC, but UTC is lost.
+	 */
 	const struct timesync_clock *(*clock)(void *ctx);
 	/* The rate at which this daemon slews the wall clock, either way. */
 	int64_t (*pace_ppb)(void *ctx);
@@ -37,13 +40,18 @@ struct clockbound {
 	int fd; /* holds the lock on the file */
 	ev_timer refresh;
 	ev_io breaks;
-	/* The reading of the clocks since which the wall clock's rate is
-	 * measured. */
+	/*
+	 * The reading of the clocks at the start of the present measurement of
+	 * the wall clock's rate.
+	 */
 	struct stamps last;
 	/* that measured rate; -1 before the first result */
 	int64_t pace_ppb;
 	int64_t ordered_ppb; /* host.pace_ppb() at the last write */
-	/* When the bound was last under 1 s, or else the time of the start. */
+	/*
+	 * Raw time at which the error bound was last under 1 s; at first, the
+	 * time of clockbound_open().
+	 */
 	int64_t narrow_raw_ns;
 	bool other_epoch; /* cluster time has a bound, but is not UTC */
 	char fault[400];

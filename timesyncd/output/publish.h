@@ -19,8 +19,11 @@ struct publish {
 	struct clockpage *page;
 	struct clockpage *view; /* the file; NULL if it could not be made */
 	uint32_t disruptions_base;
-	/* The last value of vmclock_marker() that the clocks account for. It
-	 * changes when the virtual machine is migrated or restored. */
+	/*
+	 * The value of vmclock_marker() when the published clocks were last
+	 * checked for a disruption. That value changes when the virtual machine
+	 * is migrated or restored.
+	 */
 	uint64_t vm_marker;
 	/* The learnt rate of UTC against the raw clock. The caller sets this
 	 * field and the next three. */
@@ -44,17 +47,22 @@ RFS_MUST_USE enum rfs_err publish_init_file(struct publish *publish,
 					    const char *run_dir);
 void publish_fini(struct publish *publish);
 
-/* Returns the value of the disruption counter to publish for `clock`. The value
- * changes with each new generation of the page, because a disruption between
- * two generations could have gone unnoticed. */
+/*
+ * Returns the value of the disruption counter to publish for `clock`. The value
+ * includes the page's generation, so it changes when a new page replaces the
+ * old one. A clock jump between the two pages could have gone unnoticed.
+ */
 uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
-/* Writes the clocks to both places. The daemons' page gets `timeline`, and
- * `shown` (cluster time) as its second clock. The file gets `shown`, and
- * `ordering` as its second clock. Both get `utc`, if its epoch is that of UTC.
- * slept_ns is the value of clock_slept_ns() up to which the clocks account for
- * suspends. */
+/*
+ * Writes the clocks to the daemons' page and to the clock file. The page gets
+ * `timeline` (the cluster's internal time), and `shown` (the time that users
+ * read) as its second clock. The file gets `shown`, and `ordering`
+ * (core/ordering.h) as its second clock. Both also get `utc`, if that clock
+ * really is UTC. slept_ns is the result of clock_slept_ns() when the clocks
+ * were last checked for a suspend.
+ */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,
 		    const struct timesync_clock *utc,

@@ -23,13 +23,17 @@ struct shown {
 	bool abstains, steers;
 	struct timesync_clock utc;    /* for shown_utc_clock() */
 	const struct shiftpage *page; /* NULL until the page is handed out */
-	/* True in a mesh of standalone nodes. There is no storaged to supply an
-	 * offset, so cluster time equals the timeline. */
+	/*
+	 * True among standalone nodes without Raft (a mesh). There cluster time
+	 * equals the leader's time, because no storaged supplies an offset.
+	 */
 	bool plain;
 	/* True in a mesh whose leader takes the date from the hosts' clocks. A
 	 * leader of an earlier release does not. */
 	bool weighed;
-	/* the mesh's date may still be outvoted */
+	/*
+	 * True while absent hosts may still outvote the standalone nodes' date.
+	 */
 	bool open;
 	/* The mesh's date comes from the administrator (`raftfs clock set`) or
 	 * from UTC. */
@@ -61,17 +65,21 @@ shown_clock(const struct shown *shown)
 	return &shown->fallback.shown;
 }
 
-/* Returns true if cluster time should be UTC, but has fallen back to the
- * timeline. */
+/*
+ * Returns true if cluster time should be UTC, but UTC is lost, so that users
+ * get the cluster's own time.
+ */
 static inline bool shown_lacks_utc(const struct shown *shown)
 {
 	return shown->fallback.lost;
 }
 
-/* Returns the clock that users read. While that clock has fallen back from UTC,
- * returns the last known UTC instead, with a growing bound (aim_utc()). This is
- * for outputs that cannot state an epoch, and so always claim UTC: ClockBound
- * and the bound log. */
+/*
+ * Returns the clock that users read, if UTC is not lost. Otherwise returns the
+ * last known UTC, with a growing error bound (aim_utc()). This is for
+ * ClockBound and the bound log, whose formats cannot say that a time is not
+ * UTC.
+ */
 static inline const struct timesync_clock *
 shown_utc_clock(const struct shown *shown)
 {
@@ -81,9 +89,11 @@ shown_utc_clock(const struct shown *shown)
 /* The reason for the quality of shown_clock(); static text. */
 const char *shown_why(const struct shown *shown, const struct layers *layers);
 
-/* Returns the shift guarantee to send to followers: the offset that turns the
- * clock which they get (fallback_served()) into cluster time. For UTC that
- * offset is 0. */
+/*
+ * Returns the shift guarantee to send to followers. It gives the offset that a
+ * follower must add to the clock from fallback_served() to get cluster time. If
+ * that clock is UTC, the offset is 0.
+ */
 const struct shiftline_guarantee *
 shown_served_guarantee(const struct shown *shown, const struct layers *layers);
 

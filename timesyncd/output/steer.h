@@ -44,16 +44,22 @@ struct steer {
 void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		int (*adjust)(struct timex *kernel));
 
-/* Steps the clock forward before there is a time to follow (core/aim.h).
- * Returns false if the kernel refuses. */
+/*
+ * Steps the clock forward by by_ns, to reach the date that an earlier boot has
+ * saved. It is used before any time source is known. Returns false if the
+ * kernel refuses.
+ */
 bool steer_raise(struct steer *steer, int64_t by_ns);
 
 /* Steps the clock on behalf of the administrator, while there is no time to
  * follow (core/aim.h). */
 void steer_set(struct steer *steer, int64_t by_ns);
 
-/* Call it after each publication. It steers the clock towards `aim`, and tells
- * stamps.h the clock's rate. Returns the step that it has made, or 0. */
+/*
+ * Call it after each publication of the time. It steers the host's clock
+ * towards `aim`, and reports the new rate to stamps_note_rate(). Returns the
+ * step that it has made in ns, or 0.
+ */
 int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
 		     const struct aim *aim);
 

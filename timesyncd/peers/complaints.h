@@ -1,6 +1,8 @@
-/* Logs why the clock is not synchronised, for a standalone daemon that nobody
- * can ask. The first line comes after 10 s. The pause between lines then
- * doubles, up to an hour. */
+/*
+ * Logs why the clock is not synchronised, for a standalone daemon whose status
+ * nobody can query. The first line comes after 10 s. The pause between lines
+ * then doubles, up to an hour.
+ */
 #ifndef RAFTFS_TIMESYNCD_PEERS_COMPLAINTS_H
 #define RAFTFS_TIMESYNCD_PEERS_COMPLAINTS_H
 

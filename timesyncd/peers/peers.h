@@ -30,7 +30,10 @@ struct peers_host {
 	/* Returns the UTC clock to tell others (core/layers.h); NULL if there
 	 * is no reference. */
 	const struct timesync_clock *(*utc)(void *ctx);
-	/* The nodes that this node hears, for the answer (core/carrier.h). */
+	/*
+	 * Returns the bits that each answer carries about which nodes this node
+	 * hears (core/carrier.h), and about its wall clock (core/standing.h).
+	 */
 	uint32_t (*hears)(void *ctx);
 	/* Called when a request of `peer` is being answered. May be NULL. */
 	void (*asked_by)(void *ctx, uint32_t peer, bool unsynced);
@@ -60,9 +63,12 @@ struct peers_host {
 	 * both. */
 	void (*followed_up)(void *ctx,
 			    const struct timesync_exchange *exchange);
-	/* A shift guarantee gives the offset from the timeline to cluster time.
-	 * guarantee() returns the one to send to peers. learn() takes a peer's
-	 * answer to peers_ask_shift(). Both may be NULL where nobody asks. */
+	/*
+	 * A shift guarantee gives the offset from the cluster's internal time
+	 * to the time that users read. guarantee() returns the one to send to
+	 * peers. learn() takes a peer's answer to peers_ask_shift(). Both may
+	 * be NULL if shift guarantees are not used.
+	 */
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
 	void (*learn)(void *ctx, const struct shiftline_guarantee *guarantee);
 	/* Reports an exchange that the peer began and this node served. T1 and
@@ -102,9 +108,11 @@ RFS_MUST_USE enum rfs_err peers_configure(struct peers *peers,
 /* Begin one exchange; exactly one of replied and timed_out follows. */
 void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
 
-/* The UTC that came with the exchange that is being reported for this peer.
- * Returns NULL if the answer had only one clock, or if the peer is not a
- * node. */
+/*
+ * Call it from a callback that reports an exchange with this peer. Returns the
+ * UTC clock in the peer's answer. Returns NULL if the answer had only one
+ * clock, or if the peer is not a node.
+ */
 const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 
 /* Asks a peer for its shift guarantee, the offset from the timeline to cluster

@@ -13,8 +13,10 @@
 /* The pointers are borrowed while the loop runs. */
 struct pledging_host {
 	void *ctx;
-	/* Returns the timeline's clock, which already accounts for a suspend
-	 * that has just ended. */
+	/*
+	 * Returns the cluster's internal clock. It is DISRUPTED right after a
+	 * suspend, even before the clock core has noticed that suspend.
+	 */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct timesync *timeline;
 	const struct aim *aim;

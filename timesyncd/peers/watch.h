@@ -1,4 +1,7 @@
-/* Watching the consensus page: who leads, and which timeline is in force. */
+/*
+ * Polls the consensus page, raftd's shared memory, to learn which node leads
+ * and so defines the cluster's time.
+ */
 #ifndef RAFTFS_TIMESYNCD_PEERS_WATCH_H
 #define RAFTFS_TIMESYNCD_PEERS_WATCH_H
 
@@ -24,14 +27,15 @@ struct watch {
 RFS_MUST_USE enum rfs_err watch_page(struct watch *watch, int fd);
 void watch_fini(struct watch *watch);
 
-/* Reads the page. If leader, epoch or this node's role has changed, returns
+/*
+ * Reads raftd's page. If leader, epoch or this node's role has changed, returns
  * true and fills *event for the core, except for its raw_ns.
  *
- * The page ties the timeline to the leader's raw clock, and a disruption of
- * that clock breaks the tie. So this node counts as the leader only while the
- * page's lease_disruptions equals `disruptions`, the counter that timesyncd
- * publishes. Equal counters show that raftd has seen the latest disruption. A
- * revoked or superseded page means that no leader is known here.
+ * The page defines the cluster's time as an offset from the leader's raw clock.
+ * A jump (disruption) of that clock makes the offset wrong. `disruptions` is
+ * timesyncd's count of such jumps, and the page's lease_disruptions is the
+ * count that raftd has seen. This node counts as the leader only while the two
+ * are equal. A revoked or superseded page means that no leader is known here.
  */
 bool watch_poll(struct watch *watch, uint32_t disruptions,
 		struct timesync_event *event);

@@ -16,7 +16,10 @@
 enum opener_item {
 	OPENER_VMCLOCK,
 	OPENER_SERVERS, /* a file from server_files_collect() */
-	/* Add a reference clock's index to get its device or bound socket. */
+	/*
+	 * The item OPENER_REFCLOCK + i is the device or bound socket of
+	 * reference clock i.
+	 */
 	OPENER_REFCLOCK,
 	OPENER_ITEMS = OPENER_REFCLOCK + CONFIG_REFCLOCKS_MAX,
 };

@@ -61,8 +61,11 @@ uint32_t references_rows(const struct references *references,
  * servers. */
 void references_expect_rate(struct references *references, int32_t rate_ppb);
 
-/* Sets the range of rates by which earlier answers are projected to the
- * present, when the members of a pool are compared. */
+/*
+ * Sets the possible rates of UTC against the raw clock. To compare the servers
+ * of an NTP pool, their last answers are extrapolated to one instant at these
+ * rates.
+ */
 void references_age_by(struct references *references, struct rate_range range);
 
 #endif

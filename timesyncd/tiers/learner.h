@@ -34,8 +34,10 @@ struct learner {
 	struct membership_image image;
 };
 
-/* Takes the follower's configuration, and replaces its nodes by the learned
- * members. */
+/*
+ * Takes the follower's configuration. If a list of members was fetched from the
+ * cluster, that list replaces the nodes in *config.
+ */
 void learner_configure(struct learner *learner, struct sources *sources,
 		       struct config *config);
 

@@ -95,23 +95,29 @@ void tierpacket_put_reply(DistributedFs__TierBody *body,
 bool tierpacket_get_reply(const DistributedFs__TierBody *body,
 			  struct packet_answer *answer);
 
-/* Adds the server's timeline to a complete ANSWER, if there is room. `answer`
- * must be the same as for tierpacket_put_reply(), but `scratch` must be a
- * different buffer. */
+/*
+ * Adds `timeline`, the cluster's internal time, to a complete ANSWER, if there
+ * is room. `carrier` is the id of the node whose raw clock defines that time.
+ * `answer` must be the same as for tierpacket_put_reply(), but `scratch` must
+ * be a different buffer.
+ */
 void tierpacket_put_timeline(DistributedFs__TierBody *body,
 			     const struct packet_answer *answer,
 			     const struct timesync_clock *timeline,
 			     uint32_t carrier,
 			     uint8_t scratch[TIMEPACKET_BYTES]);
-/* Returns the server's timeline from an ANSWER. The result is UNSYNCED if the
- * answer has only UTC, as from a release before 0.12.0. */
+/*
+ * Returns the cluster's internal time (the timeline) from an ANSWER. The result
+ * is UNSYNCED if the answer has only UTC, as from a release before 0.12.0.
+ */
 struct timesync_clock
 tierpacket_get_timeline(const DistributedFs__TierBody *body,
 			const struct packet_answer *answer);
 
-/* tierpacket_address_text() writes a text such as "192.0.2.1:7103" or
- * "[2001:db8::1]:7103", and returns `text`. */
 struct sockaddr_storage;
+
+/* Writes a text such as "192.0.2.1:7103" or "[2001:db8::1]:7103", and returns
+ * `text`. */
 char *tierpacket_address_text(const struct sockaddr_storage *address,
 			      char text[TIERPACKET_ADDRESS_MAX]);
 

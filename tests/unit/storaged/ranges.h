@@ -4,9 +4,12 @@
 
 #include "storaged/core/command.h"
 
-/* Returns a table of `count` ranges of the length of `first`, `step` bytes
- * apart. `count` may exceed a command's limit by one. The table is valid until
- * the next call. */
+/*
+ * Returns a table of `count` ranges that begins with `first`. Each further
+ * range has the same length, and starts `step` bytes after the start of the
+ * previous one. `count` may exceed a command's limit by one. The table is valid
+ * until the next call.
+ */
 static inline struct bytes ranges_spaced(struct command_range first,
 					 uint64_t step, size_t count)
 {

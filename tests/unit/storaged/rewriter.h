@@ -86,9 +86,9 @@ size_t rewriter_read(struct rewriter *r, uint64_t ino, void *data,
 bool rewriter_look(struct rewriter *r, uint64_t ino, uint64_t offset);
 
 /*
- * Like rewriter_look(), but plans a COMMAND_COMPACT of the range's present
- * extents, regardless of past states such as snapshots. A leader of an older
- * release plans a part of that.
+ * Like rewriter_look(), but the plan is a COMMAND_COMPACT of all data that the
+ * range has now, even data that a snapshot shares. A leader of an older release
+ * makes such plans, for a part of that data.
  */
 bool rewriter_look_at_present(struct rewriter *r, uint64_t ino,
 			      uint64_t offset);

@@ -23,7 +23,10 @@ struct statedir {
 	uint64_t freed[16];
 	uint32_t freed_count;
 	uint64_t applied; /* the last applied index that was reported */
-	/* How often the state has reported that applying a batch takes long. */
+	/*
+	 * How often the state has reported that it is still busy with a long
+	 * batch of log entries.
+	 */
 	uint32_t busy;
 	uint32_t undone;
 };

@@ -23,9 +23,9 @@ void testcatalog_draw(struct kv *kv, struct prng *prng, struct command *command,
 		      uint8_t data[TESTCATALOG_DATA_BYTES]);
 
 /*
- * Fills in the next command on the shortest way to turning the object store off
- * (CATALOG_OFF), with node 1 as the only member. Returns false if it is off
- * already.
+ * Turning the object store off (CATALOG_OFF) takes several commands. This fills
+ * in the next one, assuming that node 1 is the only member. Returns false if
+ * the object store is off already.
  */
 bool testcatalog_next_to_off(struct kv *kv, struct command *command);
 

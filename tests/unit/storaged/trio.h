@@ -66,9 +66,10 @@ struct trio {
 	bool relays_lost;
 	uint32_t relays;
 	/*
-	 * A command that the leader has from an earlier leader, and does not
-	 * know to be committed. It is committed at the limbo_reads-th request
-	 * for a read index. Earlier requests are refused.
+	 * A command that the leader has inherited from an earlier leader,
+	 * without knowing whether it is committed. While it is set, each
+	 * request for a read index decrements limbo_reads. Requests are refused
+	 * until limbo_reads reaches 0; the command is then committed.
 	 */
 	struct {
 		uint8_t *data;

@@ -79,14 +79,17 @@ struct mesh_packet {
 	 * left. */
 	uint64_t previous_number;
 	int64_t previous_t3_ns;
-	/* In a reply: an exchange in which its sender asked the receiver.
-	 * told.peer is 0 if there is none. */
+	/*
+	 * In a reply: a report of an earlier exchange in the opposite
+	 * direction, which the reply's sender began. told.peer is 0 if there is
+	 * none.
+	 */
 	struct timesync_exchange told;
 };
 
 /*
- * An exchange that is kept until the next reply, which reports the true
- * departure time of this exchange's reply.
+ * A saved exchange. The server learns only afterwards when its reply really
+ * left, and reports that time in its next reply.
  */
 struct mesh_told {
 	uint64_t number;
