@@ -390,6 +390,21 @@ static void summarize_usage(const struct findings *found)
 		tell(verdict, VERDICT_SPACE, "", " on %s", verdict->fullest);
 }
 
+/* Returns true if the node's raftd answers, knows the leader, and keeps up. */
+static bool follows_log(const struct findings *found,
+			const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const struct verdict *verdict = found->verdict;
+
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (verdict->faults[i].code == FAULT_NODE_BEHIND &&
+		    strcmp(verdict->faults[i].node, collect_name(node)) == 0)
+			return false;
+	return raft != NULL && found->leader != NULL &&
+	       raft->leader == found->leader->leader;
+}
+
 /* Only a terminal shows this count; the line stays as scripts know it. */
 static void summarize_copies(const struct findings *found)
 {
@@ -401,6 +416,7 @@ static void summarize_copies(const struct findings *found)
 
 		current += findings_is_member(found, name) &&
 			   !findings_is_witness(found, name) &&
+			   follows_log(found, &nodes->node[i]) &&
 			   roles_has_caught_up(nodes, name);
 	}
 	SAY(found->verdict->topics[VERDICT_COPIES], "%u data node%s up to date",
@@ -453,6 +469,9 @@ static void summarize_tolerance(const struct findings *found)
 		     is_local ? "raftfs" : found->raftfs,
 		     is_local ? "cluster add --dir " : "invite",
 		     is_local ? found->target + 3 : "");
+	else if (verdict->failures_tolerated == 0)
+		SAY_MORE(verdict->topics[VERDICT_COPIES],
+			 "; no further node may fail or be stopped");
 }
 
 static void summarize_window(const struct findings *found)

@@ -12,9 +12,7 @@
 /* A node of an earlier release does not report the reach. */
 static int64_t reach_of(const DistributedFs__TreeUsage *tree)
 {
-	return tree != NULL && tree->window_oldest_ns != 0
-		       ? tree->window_reach_ns
-		       : -1;
+	return tree->window_oldest_ns != 0 ? tree->window_reach_ns : -1;
 }
 
 struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
@@ -22,7 +20,7 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
 	struct usage_summary sum = {.now_ns = nodes->wall_ns,
 				    .backup_age_ns = -1,
 				    .window_reach_ns = -1};
-	uint64_t bytes_index = 0, schedules_index = 0;
+	uint64_t bytes_index = 0, tree_index = 0, schedules_index = 0;
 
 	for (size_t i = 0; i < nodes->count; i++) {
 		const DistributedFs__StorageStatus *storage =
@@ -37,6 +35,11 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
 		if (storage->applied_index >= bytes_index) {
 			bytes_index = storage->applied_index;
 			sum.used_bytes = storage->bytes;
+		}
+		/* Only a node that was asked directly reports tree_usage. */
+		if (storage->tree_usage != NULL &&
+		    storage->applied_index >= tree_index) {
+			tree_index = storage->applied_index;
 			sum.window_reach_ns = reach_of(storage->tree_usage);
 		}
 		if (storage->schedules != NULL &&

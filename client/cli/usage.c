@@ -618,8 +618,10 @@ void usage_help(const char *name)
 	for (const char *line = command->examples; *line != '\0';
 	     line = strchr(line, '\n') + 1)
 		printf("  %.*s\n", (int)strcspn(line, "\n"), line);
+	/* raftfs-metrics(7) lists the series; it is not the command's page. */
 	printf("\n\"raftfs --help\" has the options that select a cluster.\n"
-	       "More: man raftfs-%s\n", name);
+	       "More: man raftfs-%s\n",
+	       strcmp(name, "metrics") == 0 ? "status" : name);
 }
 
 void usage_print_json(const char *name)

@@ -746,6 +746,41 @@ static void a_node_that_no_daemon_reaches_is_one_fault(void **state)
 	assert_string_equal(verdict.faults[0].fault, "n1: no connection to n3");
 }
 
+static void a_node_that_misses_the_log_is_not_up_to_date(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.topics[VERDICT_COPIES],
+			    "3 data nodes are up to date");
+	s.rafts[2].leader = 0;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.topics[VERDICT_COPIES], "2 data nodes"));
+	s.nodes.node[2].raft = NULL;
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.topics[VERDICT_COPIES],
+			    "2 data nodes are up to date; no further node may "
+			    "fail or be stopped");
+}
+
+static void the_node_that_was_asked_tells_the_reach_of_the_window(void **state)
+{
+	(void)state;
+	DistributedFs__TreeUsage tree = DISTRIBUTED_FS__TREE_USAGE__INIT;
+	struct verdict verdict;
+	struct scene s;
+
+	draw_reported(&s);
+	tree.window_oldest_ns = 1;
+	tree.window_reach_ns = 240 * NS_PER_SEC;
+	s.stores[0].tree_usage = &tree;
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, "; window reaches back 4 min"));
+}
+
 static void a_node_shut_out_elsewhere_is_not_counted(void **state)
 {
 	(void)state;
@@ -1704,6 +1739,9 @@ int main(void)
 		cmocka_unit_test(a_port_that_is_blocked_is_named),
 		cmocka_unit_test(a_node_that_no_daemon_reaches_is_one_fault),
 		cmocka_unit_test(a_node_shut_out_elsewhere_is_not_counted),
+		cmocka_unit_test(a_node_that_misses_the_log_is_not_up_to_date),
+		cmocka_unit_test(
+			the_node_that_was_asked_tells_the_reach_of_the_window),
 		cmocka_unit_test(an_upgrade_under_way_is_told_and_is_no_fault),
 		cmocka_unit_test(one_node_knows_the_versions_of_those_it_hears),
 		cmocka_unit_test(a_restart_is_a_notice_for_ten_minutes),

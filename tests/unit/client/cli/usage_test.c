@@ -118,7 +118,9 @@ static void must_print_help(const char *words)
 		 current->name);
 	assert_memory_equal(text, first, strlen(first));
 	assert_non_null(strstr(text, "\nExamples:\n  "));
-	snprintf(last, sizeof(last), "man raftfs-%s\n", current->name);
+	snprintf(last, sizeof(last), "man raftfs-%s\n",
+		 strcmp(current->name, "metrics") == 0 ? "status"
+						       : current->name);
 	assert_non_null(strstr(text, last));
 }
 
