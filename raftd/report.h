@@ -14,12 +14,16 @@ struct loop;
 /* Returns the role as a word, such as "follower". */
 const char *report_role(enum raft_role role);
 
-/* Logs that the leader's entries replace uncommitted ones, which a partition
- * has left here. */
+/*
+ * Logs that the leader's entries replace uncommitted entries in this node's
+ * log. Such entries are left over from a network partition.
+ */
 void report_conflict(const struct raft_effects *effects);
 
-/* Logs what has changed between `was`, the view before the step, and
- * loop->view. */
+/*
+ * Logs the changes of this node's Raft state in the last step of the raft core.
+ * `was` is the state before that step, and loop->view is the state after it.
+ */
 void report_changes(const struct loop *loop, const struct raft_view *was);
 
 /*

@@ -20,9 +20,10 @@ const char *roles_refusal(const struct raft_membership *membership,
 			  const struct raft_configure *change);
 
 /*
- * Returns a witness that is excused from keeping copies of data, but need not
- * be any more, because the data nodes work again. Returns RAFT_NOBODY if there
- * is none. Only the leader calls this.
+ * An administrator may "excuse" a witness (a voter without file data), so that
+ * it counts as a holder of data without having a copy. Returns a witness whose
+ * excuse can end, because the data nodes work again, or RAFT_NOBODY. Only the
+ * leader calls this.
  */
 uint32_t roles_needless_excuse(const struct raft_membership *membership,
 			       const struct raft_view *view, uint32_t self,

@@ -26,23 +26,27 @@ struct roster {
 	const struct config *config;
 	struct config_node nodes[ROSTER_NODES_MAX]; /* including this node */
 	uint32_t count;
-	uint64_t index;	  /* log index of our own membership */
+	/* index of the entry in our log that set the members */
+	uint64_t index;
 	uint32_t last_id; /* the highest node id known to have been used */
 	bool settled;	  /* our membership is known to be committed */
-	uint32_t peer_count; /* raft_view.peer_count at the last update */
+	/* raft_view.peer_count at the last roster_update() */
+	uint32_t peer_count;
 	/* the voters' ids in our own membership */
 	uint32_t voters[RAFT_NODES_MAX];
 	uint32_t voter_count;
 	bool fresh;	/* our disk has no log */
 	/*
-	 * True if this node helps to found a new cluster, and may not vote yet
-	 * (core/founding.h).
+	 * True if this node is one of the first nodes of a new cluster, and may
+	 * not vote yet (core/founding.h).
 	 */
 	bool unfounded;
 	/* the random number that identifies our cluster; 0 if not known */
 	uint64_t lineage;
-	/* A newer membership that the peer shown_by has sent; its count is 0 if
-	 * there is none. */
+	/*
+	 * A list of members that is newer than the one in our own log. The peer
+	 * shown_by has sent it. Its count is 0 if there is no such list.
+	 */
 	struct raft_membership shown;
 	uint32_t shown_by;
 };

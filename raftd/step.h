@@ -45,9 +45,9 @@ void step_stop(struct loop *loop);
 void step_arm(struct loop *loop);
 
 /*
- * Lets the raft core drop the log entries that storaged's checkpoint covers. It
- * does so only if the checkpoint's index is known to be committed; storaged may
- * offer a checkpoint earlier.
+ * Lets the raft core drop the log entries that storaged's checkpoint covers.
+ * storaged may report a checkpoint before its last entry is known to be
+ * committed. The entries are dropped only once that is known.
  */
 void step_offer_snapshot(struct loop *loop);
 
@@ -63,8 +63,10 @@ void step_want_snapshot(struct loop *loop);
  */
 void step_limit_backlog(struct loop *loop);
 
-/* The callback of hardstate_writer.h: term and vote are durable. ctx is the
- * struct loop. */
+/*
+ * Called by hardstate_writer.h when the new term and vote are durable. ctx is
+ * the struct loop.
+ */
 void step_hardstate_written(void *ctx);
 
 #endif

@@ -67,8 +67,8 @@ struct storage_events {
 	void (*snapshot_taken)(void *ctx,
 			       const DistributedFs__SnapshotMeta *meta, int fd);
 	/*
-	 * storaged has said up to where its state is verified, so the result of
-	 * storage_vouches_for() may have changed. May be NULL.
+	 * storaged has reported up to which log entry its state is verified.
+	 * The result of storage_vouches_for() may have changed. May be NULL.
 	 */
 	void (*vouched)(void *ctx);
 	void (*restore_done)(void *ctx, uint64_t index, enum rfs_err err);
@@ -84,12 +84,15 @@ struct storage_events {
 	 * Answer with storage_scrubbed(). May be NULL.
 	 */
 	void (*scrub)(void *ctx, uint64_t number);
-	/* A client waits for a command that went to the leader. */
+	/*
+	 * storaged reports that a client waits for a command that was sent to
+	 * the leader.
+	 */
 	void (*needed)(void *ctx);
 	/*
-	 * storaged reports, as of entry `index`, how to convert the entries'
-	 * time stamps into cluster time. raftd keeps `image` for `raftfs log`
-	 * (timepoints.h).
+	 * storaged reports how to convert the time stamps of log entries into
+	 * the time that users see. `image` is the encoded conversion, as of
+	 * entry `index`. raftd keeps it for `raftfs log` (timepoints.h).
 	 */
 	void (*time_point)(void *ctx, uint64_t index, struct bytes image);
 	/*
@@ -130,9 +133,10 @@ bool storage_serving(const struct storage *storage);
 /* The last index that storaged reported as applied; 0 when not attached. */
 uint64_t storage_applied(const struct storage *storage);
 /*
- * Returns true until it is confirmed that the leader's log contains the entries
- * that storaged has applied. Meanwhile storaged's reads are refused, and it
- * must not be shown a lease, with which it would answer reads by itself.
+ * Returns true while it is not confirmed that the leader's log contains the
+ * entries that storaged has applied. Meanwhile raftd refuses storaged's read
+ * requests. raftd must also publish no lease, because with a lease storaged
+ * would answer reads without asking raftd.
  */
 bool storage_is_in_doubt(const struct storage *storage);
 struct lag_facts storage_lag_facts(const struct storage *storage);
@@ -152,8 +156,8 @@ void storage_read_done(struct storage *storage,
 /*
  * Sends storaged the next log entries, at most STORAGE_WINDOW_BYTES ahead of
  * its acknowledgements. It sends committed entries, and uncommitted ones up to
- * view->early_index. Call it after each step of the raft core. This module
- * calls it itself when storaged acknowledges entries.
+ * view->early_index. Call it after each step of the raft core. It also runs
+ * automatically when storaged acknowledges entries.
  */
 void storage_stream(struct storage *storage, const struct raft *raft,
 		    const struct raft_view *view);

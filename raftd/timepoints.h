@@ -25,15 +25,20 @@ struct timepoints {
 
 void timepoints_fini(struct timepoints *points);
 
-/* Adds a copy of the point for entry `index`. first_index is the log's first
- * entry; points that are no longer needed are dropped. The point is left out if
- * it is known already or too large, or if memory is short. */
+/*
+ * Adds a copy of `image`, the point (time conversion) for log entry `index`.
+ * The point is left out if it is known already or too large, or if memory is
+ * short. first_index is the log's first entry; old points that the log no
+ * longer needs are dropped.
+ */
 void timepoints_add(struct timepoints *points, uint64_t first_index,
 		    uint64_t index, struct bytes image);
 
-/* Chooses the last point before entry first_index, the next one and the newest,
- * as far as they exist. Returns their number. They are valid until the next
- * call. */
+/*
+ * Chooses up to three points: the last one before entry first_index, the point
+ * after that one, and the newest point. Returns how many were chosen. They are
+ * valid until the next call.
+ */
 size_t timepoints_choose(struct timepoints *points, uint64_t first_index,
 			 struct bytes chosen[TIMEPOINTS_CHOSEN]);
 

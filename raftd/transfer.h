@@ -93,8 +93,8 @@ void transfer_chunk(struct transfer *transfer, uint32_t node,
 void transfer_peer_lost(struct transfer *transfer, uint32_t node);
 
 /*
- * Stops sending this node's newest snapshot, and closes its file. Call it when
- * storaged has discarded that snapshot.
+ * Stops sending this node's newest snapshot to peers, and closes its file. Call
+ * it when storaged has discarded that snapshot.
  */
 void transfer_withdraw(struct transfer *transfer);
 
@@ -132,15 +132,17 @@ struct lag_facts transfer_lag_facts(const struct transfer *transfer,
  */
 bool transfer_is_awaited(const struct transfer *transfer);
 
-/* Returns storaged's checkpoint if that lies beyond the end of the log.
- * Otherwise the result's index is 0. */
+/*
+ * Returns storaged's checkpoint if its index is higher than that of the last
+ * entry in this node's log. Otherwise the result's index is 0.
+ */
 const struct raft_snapshot_meta *transfer_beyond(const struct transfer *transfer);
 /*
- * Installs storaged's checkpoint that lies beyond the end of the log
- * (transfer_beyond()), when this node is to go on as the only member. The
- * members and the lease durations are taken from entry last_index. It blocks.
- * Returns BUSY if snapshot.meta is just being written. Other errors are IO and
- * NOSPC (logged).
+ * Makes the checkpoint of transfer_beyond(), which is newer than the whole log,
+ * this node's Raft snapshot. Call it when this node is to go on as the only
+ * member. The members and the lease durations are taken from entry last_index.
+ * It blocks. Returns BUSY if snapshot.meta is just being written. Other errors
+ * are IO and NOSPC (logged).
  */
 RFS_MUST_USE enum rfs_err transfer_adopt_beyond(struct transfer *transfer,
 						uint64_t last_index);

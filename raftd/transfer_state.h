@@ -20,9 +20,10 @@
 #define TRANSFER_IN_FLIGHT  16
 
 /*
- * The assumed speed at which a slow node makes or sends a snapshot file: 10
- * MB/s. It sets a timeout: this node waits for a peer's snapshot as long as
- * another peer would need to repeat that work.
+ * The assumed time per byte that a slow node needs to make or send a snapshot
+ * file (10 MB/s). Timeouts grow by this much for each byte. So this node gives
+ * up on a peer only after the time that another peer would need for the same
+ * work.
  */
 #define TRANSFER_NS_PER_BYTE 100
 
@@ -36,8 +37,10 @@ struct outgoing {
 	struct transfer *transfer;
 	uint32_t node;
 	bool active;
-	/* True if the core wants this transfer; false if the peer asked for
-	 * it. */
+	/*
+	 * True if the raft core has asked for this transfer; false if the
+	 * receiving peer has asked for it.
+	 */
 	bool for_raft;
 	struct snapfile_meta meta;
 	int fd; /* a dup() of the snapshot file's descriptor */
@@ -59,7 +62,8 @@ struct outgoing {
 	 */
 	bool asked_where;
 	/*
-	 * True once the peer has answered that it lacks part of the snapshot.
+	 * True once the peer has answered that it still needs data of this
+	 * snapshot.
 	 */
 	bool begun;
 	bool complained;  /* A stall was logged since the last progress. */
@@ -117,8 +121,11 @@ struct transfer {
 	/* The entry that storaged needs and the log lacks; 0 if there is
 	 * none. */
 	uint64_t behind_index;
-	/* The log's first entry. A snapshot for storaged must reach up to
-	 * there. */
+	/*
+	 * The index of the log's first entry. A snapshot for storaged must
+	 * include all earlier entries, so that storaged can continue from the
+	 * log.
+	 */
 	uint64_t log_first_index;
 	uint32_t leader;
 	/* The peer that was asked for a snapshot for storaged; 0 if none was
@@ -128,10 +135,11 @@ struct transfer {
 	int64_t wanted_raw_ns; /* when a peer last needed our snapshot file */
 	int64_t sent_raw_ns;
 
-	struct snapfile_meta noted; /* the newest checkpoint, in snapshot.meta */
+	/* The newest checkpoint that the file snapshot.meta describes. */
+	struct snapfile_meta noted;
 	/*
-	 * The log index of the checkpoint whose write to snapshot.meta began
-	 * last.
+	 * The log index of the checkpoint in the most recently started write of
+	 * snapshot.meta.
 	 */
 	uint64_t noting_index;
 	/*
@@ -139,7 +147,9 @@ struct transfer {
 	 * retried; its index is 0 if there is none.
 	 */
 	struct snapfile_meta unnoted;
-	/* storaged's checkpoint, if it lies beyond the end of the log. */
+	/*
+	 * storaged's checkpoint, if it is newer than the last entry of the log.
+	 */
 	struct snapfile_meta beyond;
 	/* The checkpoint for which storaged is writing a snapshot file. */
 	struct snapfile_meta announced;
@@ -210,7 +220,10 @@ void transfer_send_follow(struct transfer *transfer,
 			  const struct raft_view *view);
 void transfer_send_fini(struct transfer *transfer);
 
-/* Defined in transfer_receive.c, for the snapshot that is being received. */
+/*
+ * Discards the snapshot that is being received, and deletes its file. This
+ * function and the next two are defined in transfer_receive.c.
+ */
 void transfer_receive_forget(struct transfer *transfer);
 /* Returns true if no snapshot is coming in, or its sender has been silent for
  * too long. */

@@ -35,8 +35,11 @@
 
 #define CLOCKPAGE_MAGIC     0x52465343u /* "RFSC" */
 #define CLOCKPAGE_VERSION   2u
-/* The field `disruptions` holds a count in this many low bits, and the page's
- * generation in the bits above them. */
+/*
+ * The low bits of the field `disruptions`, this many, count the breaks in the
+ * clock's guarantee. The bits above them hold the page's generation, which
+ * rises with each start of timesyncd.
+ */
 #define CLOCKPAGE_DISRUPTIONS_BITS 12
 #define CLOCKPAGE_RETRY_MAX 64
 
@@ -111,11 +114,13 @@ struct clock_utc {
 #define CLOCKPAGE_UTC_EPOCH (UINT64_C(1) << 62)
 
 /*
- * A second clock that the page publishes, with the same formulas as the first.
- * In the file clock.page it is the cluster's internal time scale, which
- * rfsclock_timeline() reads. On the daemons' page it is a copy of the cluster
- * time that the file shows. Writers before 0.12.0 leave it zero, which means
- * UNSYNCED.
+ * A second clock that the page publishes beside its main clock. Its fields mean
+ * the same as those in struct clock_sample.
+ *
+ * There are two pages. In the file clock.page, for programs, the second clock
+ * is the cluster's internal time scale, which rfsclock_timeline() reads. In the
+ * page for the daemons, it is a copy of the main clock of clock.page. Writers
+ * before 0.12.0 leave it zero, which means UNSYNCED.
  */
 struct clock_second {
 	enum clock_quality quality;
@@ -148,9 +153,9 @@ struct clock_date {
 	 */
 	uint32_t worth;
 	/*
-	 * The host's own date minus raw time. It is set only if timesyncd has
-	 * steered the wall clock away from that date. 0 means that the wall
-	 * clock itself gives the host's date.
+	 * Set only if timesyncd has steered the host's wall clock. It is the
+	 * date that this host would show without that steering, minus raw time.
+	 * 0 means that the wall clock still shows the host's own date.
 	 */
 	int64_t offset_ns;
 	/* Raw time at which somebody last set the wall clock; 0 if nobody has
@@ -175,22 +180,27 @@ struct clock_sample {
 	int64_t void_after_ns;
 	/* wall clock minus raw clock at asof_ns; for display only */
 	int64_t wall_offset_ns;
-	/* The value of clock_slept_ns() up to which the sample accounts for
-	 * suspends; 0 if unknown. */
+	/*
+	 * The time that the machine had spent suspended (clock_slept_ns()) when
+	 * the sample was made; 0 if unknown. A later suspend makes the error
+	 * bound invalid.
+	 */
 	int64_t slept_ns;
-	/* The value of vmclock_marker() up to which the sample accounts for
-	 * migrations of the virtual machine. */
+	/*
+	 * The value of vmclock_marker() for which the sample is valid. The
+	 * marker changes when the virtual machine migrates.
+	 */
 	uint64_t vm_marker;
 	int64_t part_delay_ns;
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;
 	int64_t part_unslewed_ns;
 	/*
-	 * The true time is proven to lie in an interval that may be narrower
-	 * than cluster(t) -+ bound. These fields say how far the lower and the
-	 * upper end lie inside those limits. The _ns fields hold at asof_ns,
-	 * and the _ppb fields give the growth of that distance since then.
-	 * Writers before 0.4.0 leave 0, which is also correct.
+	 * The proven interval of the true time may be narrower than cluster(t)
+	 * -+ bound. Its lower end is low_inset_ns above cluster(t) - bound, and
+	 * its upper end is high_inset_ns below cluster(t) + bound. These
+	 * distances hold at asof_ns, and then grow at the rates in the _ppb
+	 * fields. Writers before 0.4.0 leave 0, which is also correct.
 	 */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
@@ -205,9 +215,11 @@ struct clock_sample {
 	bool has_rival; /* another program also steers the host's clock */
 };
 
-/* The mapped page. Its size never changes: a new field needs a new
- * CLOCKPAGE_VERSION, unless it takes reserved bytes and 0 is a true value for
- * it. */
+/*
+ * The mapped page. Its size never changes. A new field needs a new
+ * CLOCKPAGE_VERSION, unless it takes reserved bytes and the value 0, which
+ * older writers leave there, is correct for it.
+ */
 struct clockpage {
 	struct page_head head;
 	/*
@@ -339,8 +351,8 @@ struct interval clock_sample_ends_at(const struct clock_sample *sample,
 				     int64_t raw_ns);
 
 /*
- * Returns the page's second clock (sample->second) as a sample of its own, for
- * use with the functions above.
+ * Returns a new sample whose main clock is sample->second, the page's second
+ * clock. The functions above can then read that clock.
  */
 struct clock_sample clock_sample_second(const struct clock_sample *sample);
 

@@ -58,13 +58,16 @@ struct coherence_page {
 	_Atomic uint64_t begin;
 	/* the Raft term of the log that `marks` describes */
 	_Atomic uint64_t term;
-	/* a futex; incremented after `complete` is set */
+	/*
+	 * Readers wait on this futex. It is incremented each time that
+	 * `complete` was set.
+	 */
 	_Atomic uint32_t turns;
 	/*
-	 * The offset (shift) from the time stamps of log entries to file time,
-	 * the time that users see. It holds as of the stamp time_asof_ts_ns.
-	 * time_seq is the seqlock of the following time fields. If all of them
-	 * are 0, there is no offset.
+	 * The following fields give the offset (shift) from the time stamps of
+	 * log entries to the time that users see. The offset holds as of the
+	 * stamp time_asof_ts_ns. If all these fields are 0, there is no offset.
+	 * time_seq is their seqlock.
 	 */
 	_Atomic uint32_t time_seq;
 	_Atomic int64_t time_asof_ts_ns;
@@ -81,9 +84,11 @@ _Static_assert(sizeof(struct coherence_page) == 4096 + 8 * COHERENCE_MARKS,
 
 /* --- the writer; one thread --- */
 
-/* Makes a new page, which covers no entries. The page is sealed, so that *fd
- * may be given to readers. The caller owns *fd and *page. Fails with IO
- * (logged). */
+/*
+ * Makes a new page, which reflects no log entries yet. The page is sealed
+ * against writes by others, so that *fd may be given to readers. The caller
+ * owns *fd and *page. Fails with IO (logged).
+ */
 RFS_MUST_USE enum rfs_err coherence_create(int *fd,
 					   struct coherence_page **page);
 
@@ -135,9 +140,9 @@ bool coherence_same(const struct coherence_page *page, uint64_t hash,
 		    uint64_t since);
 
 /*
- * Converts cluster_ns, a time on the scale of the log's stamps, into the time
- * that a file would get. Returns 0 while the writer is changing the page's time
- * fields.
+ * Converts cluster_ns from the time scale of the log entries' stamps into the
+ * time that users see, as in a file's mtime. Returns 0 while the writer is
+ * changing the page's time fields.
  */
 int64_t coherence_file_ns(const struct coherence_page *page,
 			  int64_t cluster_ns);

@@ -46,8 +46,9 @@
 #define CONSPAGE_RETRY_MAX 64
 
 /*
- * Bits of conspage.hints. Older readers treat any nonzero value as
- * CONSPAGE_HINT_CLIENTS. That is harmless: they only poll the time more often.
+ * Bits of conspage.hints, which stand for has_clients and catching_up of struct
+ * cons_sample. Older readers treat any nonzero value as CONSPAGE_HINT_CLIENTS.
+ * That is harmless: they only poll the time more often.
  */
 #define CONSPAGE_HINT_CLIENTS	  1u
 #define CONSPAGE_HINT_CATCHING_UP 2u
@@ -74,9 +75,9 @@ struct cons_sample {
 	 * is known to agree with the leader's log. */
 	uint64_t last_index;
 	/*
-	 * On a new leader: the last entry from earlier leaders, while it is not
-	 * known whether that entry is committed or lost. It is above
-	 * commit_index; 0 if there is no such entry.
+	 * A new leader may have entries of earlier leaders, and not know yet
+	 * whether they are committed. This is the index of the last such entry,
+	 * so it is above commit_index. 0 if there is no such entry.
 	 */
 	uint64_t limbo_index;
 	int64_t lease_ns; /* the duration of leases in force at commit_index */
@@ -93,18 +94,19 @@ struct cons_sample {
 	int64_t epoch_raw_ns;
 	int64_t epoch_ts_ns;
 	/*
-	 * Leader only: how far the epoch's start was moved ahead after the
-	 * whole cluster had been down. The amount is a guess from the wall
-	 * clocks.
+	 * Leader only. After the whole cluster was down, the new epoch begins
+	 * at a later time, to account for the downtime. This is the added time,
+	 * which is a guess from the wall clocks.
 	 */
 	int64_t epoch_guessed_ns;
 	uint64_t incarnation; /* identifies this run of raftd */
 	/* Clients were active recently, so timesyncd polls faster. */
 	bool has_clients;
 	/*
-	 * The bytes per second that this node may add to the log, so that a
-	 * witness on a slow link keeps up (struct raft_budget). Below 2^31; 0
-	 * means no limit.
+	 * The bytes per second that this node may add to the log (struct
+	 * raft_budget). The limit lets a witness, a member without file data,
+	 * receive the log in time over a slow link. Below 2^31; 0 means no
+	 * limit.
 	 */
 	uint32_t budget_bytes_per_sec;
 	bool budget_slows_writers;
@@ -163,8 +165,9 @@ RFS_MUST_USE enum rfs_err conspage_read(const struct conspage *page,
  * Returns the last log entry that a read must take into account if it relies on
  * the lease in `sample`.
  *
- * On the leader, this is the last committed entry. While a new leader still
- * reads by its predecessor's lease, it is the last inherited entry (G4).
+ * On the leader, this is the last committed entry. But a new leader may still
+ * use the previous leader's lease. Then it is the last entry from earlier
+ * leaders (G4).
  *
  * On another node, it is the last entry received. That suffices, because the
  * leader lets nobody see an entry before every follower with a lease has

@@ -35,7 +35,7 @@ struct lease_point {
 	 * unapplied command up to this entry can change the answer.
 	 */
 	uint64_t read_index;
-	uint64_t term;	     /* the term of the log with those commands */
+	uint64_t term;	     /* the Raft term for which read_index holds */
 	int64_t left_ns;      /* time until the lease ends */
 	/*
 	 * the lease's full duration, counted from the log entry that grants it

@@ -36,7 +36,8 @@ struct page_head {
 	 */
 	uint64_t generation;
 	_Atomic uint32_t superseded;	  /* 1: a newer generation exists */
-	_Atomic uint32_t revoked;	  /* 1: the supervisor has reaped the writer */
+	/* 1 once the writer has died and the supervisor has reaped it */
+	_Atomic uint32_t revoked;
 	uint8_t reserved[40];		  /* zero */
 };
 _Static_assert(sizeof(struct page_head) == 64, "one cache line");
@@ -71,10 +72,12 @@ bool page_is_sealed(int fd);
 RFS_MUST_USE enum rfs_err page_map_reader(int fd, uint32_t magic,
 					  uint32_t version, const void **map);
 
-/* Creates the file view: a page in a named file with mode 0644, for programs
- * that were not given the memfd. Replaces `path` atomically, and then marks the
- * old file's page as superseded. *map is a writable mapping, which the caller
- * must page_unmap(). Fails with IO (logged). */
+/*
+ * Creates a page in a named file with mode 0644, for programs that were not
+ * given the memfd. Replaces `path` atomically, and then marks the old file's
+ * page as superseded. *map is a writable mapping, which the caller must
+ * page_unmap(). Fails with IO (logged).
+ */
 RFS_MUST_USE enum rfs_err page_create_file(const char *path, uint32_t magic,
 					   uint32_t version,
 					   uint64_t generation, void **map);

@@ -38,8 +38,9 @@ struct rfsclock_interval {
 	int64_t earliest_ns;
 	int64_t latest_ns;
 	/*
-	 * The period in which one node's clock defines cluster time. Times of
-	 * two different epochs do not compare exactly.
+	 * Identifies the epoch, a period during which one node's clock defines
+	 * cluster time. Times of two different epochs cannot be compared
+	 * exactly.
 	 */
 	uint64_t epoch;
 	uint32_t quality; /* enum rfsclock_quality */
@@ -117,9 +118,9 @@ int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
 int rfsclock_status(struct rfsclock *clock, struct rfsclock_status *status);
 
 /*
- * Like rfsclock_now(), but slower, and gives the narrowest interval that is
- * proven. The middle of this interval is no estimate of the time, and may go
- * back between calls.
+ * Like rfsclock_now(), but slower, and gives the narrowest interval that
+ * certainly contains cluster time. The middle of this interval is not an
+ * estimate of the time, and may go back between calls.
  */
 int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now);
 

@@ -34,21 +34,23 @@ _Static_assert(sizeof(struct shiftline) == 56, "layout v1");
 _Static_assert(offsetof(struct shiftpage, line) == 88, "layout v1");
 
 /*
- * Publishes the guarantee. Only one thread of the writer process may call it.
+ * Publishes the offset from the log's time stamps to the time that users see,
+ * and until when that offset is guaranteed. Only one thread of the writer
+ * process may call it.
  */
 void shiftpage_write(struct shiftpage *page,
 		     const struct shiftline_guarantee *guarantee);
 
 /*
- * Reads the published guarantee. Returns false if the page is being written, or
- * if nothing was published yet.
+ * Reads what shiftpage_write() has published. Returns false if the page is
+ * being written, or if nothing was published yet.
  */
 bool shiftpage_read(const struct shiftpage *page,
 		    struct shiftline_guarantee *guarantee);
 
 /*
- * These two write and read the latest date that the log has reached (past_ns of
- * common/evidence.h).
+ * These two write and read the latest Unix time that the cluster is known to
+ * have reached, according to its log (past_ns of common/evidence.h).
  */
 static inline void shiftpage_write_past(struct shiftpage *page, int64_t past_ns)
 {

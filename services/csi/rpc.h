@@ -16,8 +16,9 @@
 struct csi_driver {
 	const char *node_id;
 	/*
-	 * True if the driver reports a topology label. The label tells
-	 * Kubernetes that the controller's helpers can run on this host.
+	 * True if the driver gives this host a Kubernetes topology label. The
+	 * label marks a host that is a node of the raftfs cluster, so that the
+	 * helpers of the CSI controller can run there.
 	 */
 	bool labels_node;
 	struct volume_host host;
@@ -29,8 +30,10 @@ struct rpc {
 	void *request;		 /* the decoded message, of rpc_method.type */
 	ProtobufCMessage *reply; /* in an arena; NULL if the call is refused */
 	enum code code;
-	/* A method may set this instead of answering. The call is then queued
-	 * again, and the method `sequel` runs it. */
+	/*
+	 * A method may set this instead of answering the call. The call is then
+	 * queued again, and is continued by the method that `sequel` points to.
+	 */
 	const struct rpc_method *sequel;
 	char reason[VOLUME_REASON_BYTES];
 };

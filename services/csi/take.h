@@ -26,9 +26,10 @@ struct volume_use {
 };
 
 /*
- * Checks that the driver supports all volume capabilities in `list`. A
- * well-formed capability that is not supported is refused with the gRPC code
- * `unsupported`, which depends on the method.
+ * Checks that the driver supports all volume capabilities in `list`. If a
+ * capability is well-formed but not supported, the call is refused. The
+ * argument `unsupported` is the gRPC code for that refusal; it differs between
+ * CSI methods.
  */
 RFS_MUST_USE bool take_capabilities(struct rpc *rpc,
 				    Csi__Capability *const *list, size_t count,
@@ -43,8 +44,12 @@ RFS_MUST_USE bool take_capabilities(struct rpc *rpc,
 void take_claim_modes(Csi__Capability *const *list, size_t count,
 		      char text[CONTEXT_MODES_BYTES]);
 
-/* Fills *use for a mount. If CONTEXT_MODES lists the capability's access mode,
- * the mount may do all that any mode of that list allows. */
+/*
+ * Fills *use with the settings for mounting a volume with this capability. The
+ * context may list several access modes under CONTEXT_MODES. If the
+ * capability's mode is among them, the mount gets the rights of all listed
+ * modes.
+ */
 RFS_MUST_USE bool take_use(struct rpc *rpc, const Csi__Capability *capability,
 			   Csi__Pair *const *context, size_t count,
 			   struct volume_use *use);

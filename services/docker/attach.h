@@ -21,8 +21,9 @@
 #define ATTACH_RUN_DIR	 "/run/raftfs-docker"
 #define ATTACH_STATE_DIR "/var/lib/raftfs-docker"
 /*
- * The file that lists the volumes which the cluster may have recorded as used
- * by this host. Its format is that of namefile.h.
+ * The cluster records which hosts use a volume. This local file lists the
+ * volumes for which this host may have such a record. Its format is that of
+ * namefile.h.
  */
 #define ATTACH_CLAIMED ATTACH_STATE_DIR "/claimed"
 

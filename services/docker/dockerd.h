@@ -12,14 +12,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The start of the error text of a mount that failed because of an outage.
- * dockerd saves that text with the container, so later releases must recognize
- * it. */
+/*
+ * If a mount fails because of an outage, its error text begins with these
+ * words. dockerd saves that text with the container, so later releases of the
+ * plugin must still recognize these words.
+ */
 #define DOCKERD_OUTAGE "raftfs is not available yet"
 
-/* Returns a number that differs for each start of dockerd, or 0 if no dockerd
- * runs. Make no request after 0, because systemd would start dockerd for the
- * request. */
+/*
+ * Returns a number that differs for each start of dockerd, or 0 if no dockerd
+ * runs. If the result is 0, send dockerd no request, because systemd would
+ * start dockerd to serve it.
+ */
 int64_t dockerd_instance(void);
 
 /*

@@ -30,7 +30,10 @@ RFS_MUST_USE enum rfs_err namefile_change(const char *path,
 					  enum namefile_change change,
 					  const char *name);
 
-/* Adds each name of an array that is missing, with one write. */
+/*
+ * Adds those names of the JSON array `more` that the file does not have yet.
+ * The file is written only once.
+ */
 RFS_MUST_USE enum rfs_err namefile_merge(const char *path, const json_t *more);
 
 #endif

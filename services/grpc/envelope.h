@@ -28,7 +28,10 @@ enum envelope_fault {
 	ENVELOPE_CUT,
 };
 
-/* The envelope borrows `image`. Its size limits head and message together. */
+/*
+ * The envelope borrows the buffer `image`. The head and the message together
+ * may have at most image_bytes.
+ */
 void envelope_init(struct envelope *envelope, uint8_t *image,
 		   size_t image_bytes);
 

@@ -22,7 +22,10 @@
 /* The time limit for a request and its answer together, even if bytes keep
  * arriving slowly. */
 #define HTTP_DEADLINE_NS (10 * NS_PER_SEC)
-/* While all connections are in use, the oldest is closed at this age. */
+/*
+ * While all connection slots are in use, the oldest connection is closed once
+ * it is this old.
+ */
 #define HTTP_CROWDED_NS NS_PER_SEC
 
 struct http_document {

@@ -10,7 +10,8 @@
 
 /*
  * Prints the JSON for the status page to `out`. If `history` is NULL, the
- * history of faults is left out, and the web page keeps the one that it has.
+ * history of faults is left out, and the browser goes on showing the history
+ * that it received earlier.
  */
 void overview_print(const struct config *config, const struct survey *survey,
 		    const struct trend *trend,

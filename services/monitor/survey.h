@@ -15,7 +15,10 @@ struct survey {
 	int64_t raw_ns; /* when the survey began */
 };
 
-/* Drops the last answers, and takes the nodes to ask from the configuration. */
+/*
+ * Prepares the next survey: drops the previous answers, and reads from the
+ * configuration which nodes to ask.
+ */
 void survey_aim(struct survey *survey, const struct config *config);
 
 /* Asks the daemons, and computes the verdict. Blocks for two seconds if a

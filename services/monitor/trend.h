@@ -42,7 +42,7 @@ struct trend_node {
 	 * The remaining fields are the values that the node's storaged reported
 	 * at the last data point.
 	 */
-	/* identifies storaged's run; 0 if storaged did not answer */
+	/* identifies one run of storaged; 0 if storaged did not answer */
 	uint64_t instance;
 	struct latency reads, writes;
 };

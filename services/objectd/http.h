@@ -28,8 +28,11 @@ struct http_transfer {
 /* The client lasts as long as the process. */
 struct http *http_client_new(struct ev_loop *loop);
 
-/* Later transfers trust only these certificates, and open no CA file. Takes
- * over `pem`. If `pem` is NULL, transfers use their own options again. */
+/*
+ * Makes later transfers trust only the CA certificates in `pem`, and open no CA
+ * file. Takes ownership of `pem`. If `pem` is NULL, the CA options of each
+ * transfer's curl handle apply again.
+ */
 void http_trust(struct http *http, char *pem);
 
 /*

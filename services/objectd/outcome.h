@@ -4,7 +4,10 @@
 
 #include "services/objectd/request.h"
 
-/* Marks an encrypted object, for a reader that has no key. */
+/*
+ * An encrypted object is stored with this header, so that a reader without a
+ * key can tell that the object is encrypted.
+ */
 #define OUTCOME_CIPHER_HEADER "x-amz-meta-raftfs-cipher"
 
 enum outcome {

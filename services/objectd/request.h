@@ -19,10 +19,16 @@ struct s3 {
 	/* The next two fields may change between iterations of the loop. */
 	struct config_objects config;
 	struct secrets secrets;
-	/* The object store's clock minus this host's. It is 0 until the object
-	 * store refuses a request because of its time. */
+	/*
+	 * The object store's clock minus this host's. It stays 0 until the
+	 * object store refuses a request because the two clocks differ too
+	 * much.
+	 */
 	int64_t skew_ns;
-	/* Totals of object data, also of requests that have not ended. */
+	/*
+	 * Bytes of object data that were received and sent so far, including
+	 * those of unfinished requests.
+	 */
 	uint64_t received_bytes, sent_bytes;
 };
 
@@ -34,8 +40,10 @@ enum s3_op { S3_GET, S3_PUT, S3_DELETE, S3_LIST };
  */
 struct s3_request {
 	enum s3_op op;
-	/* The object's name below the prefix. For LIST, the start of the wanted
-	 * names. */
+	/*
+	 * The object's name, without the configured prefix. For LIST, only
+	 * names that begin with this text are listed.
+	 */
 	const char *name;
 	const char *after; /* LIST: only names that sort after this name */
 	uint64_t offset;   /* GET: the first byte to read */

@@ -13,8 +13,11 @@
 
 struct trial;
 
-/* `fault` says which step failed first, and why; it is NULL if no step failed.
- * `report` and `fault` last as long as the trial. */
+/*
+ * Called when the test of the object store has ended. `fault` says which step
+ * failed first, and why; it is NULL if no step failed. `report` and `fault` are
+ * valid until the struct trial is freed.
+ */
 typedef void trial_done(void *ctx, DistributedFs__TrialReport *report,
 			const char *fault);
 

@@ -52,10 +52,10 @@ RFS_MUST_USE enum rfs_err volume_host_mount(const struct volume_host *host,
 					    const char *path);
 
 /*
- * Gives the mount at `path` exclusive ownership of its volume, unless the mount
- * is read-only. If the previous owner is dead, it waits until that owner's
- * session has ended. Returns BUSY if another mount is the owner or there is no
- * answer, and NOENT if no volume is mounted there.
+ * Makes the mount at `path` the only owner of its volume in the cluster, unless
+ * the mount is read-only. If the previous owner is dead, the call waits until
+ * that owner's session has ended. Returns BUSY if another mount is the owner or
+ * there is no answer, and NOENT if no volume is mounted there.
  */
 RFS_MUST_USE enum rfs_err volume_host_own(const struct volume_host *host,
 					  const char *path);
@@ -98,7 +98,10 @@ RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 					    const char *path,
 					    struct volume_usage *usage);
 
-/* Whether the mount table has a mount of this driver there, live or not. */
+/*
+ * Returns true if the mount table has a mount of this driver at `path`, even if
+ * the mount's process is dead.
+ */
 bool volume_host_is_mounted(const struct volume_host *host, const char *path);
 
 /*

@@ -27,8 +27,11 @@
 #define POOL_COPIERS 4
 #define POOL_THREADS (POOL_COPIERS + 3)
 
-/* These fields never change. A copy of the struct with another handle `fs`
- * therefore refers to the same volumes. */
+/*
+ * The set of volumes below one root directory. These fields never change, so
+ * the struct may be copied. A copy with another handle `fs` still refers to the
+ * same volumes.
+ */
 struct volume_pool {
 	struct raftfs *fs;
 	char root[VOLUME_PATH_BYTES / 2];
@@ -45,13 +48,11 @@ struct pool_work {
 	atomic_bool is_stopped;
 	char *source; /* owned; may be NULL */
 	pthread_mutex_t successor_lock;
-	struct volume_pool
-		/*
-		 * The volume_pool for the cluster that has replaced this one,
-		 * as after a restore. Owned; NULL while the cluster is the
-		 * same.
-		 */
-		*successor;
+	/*
+	 * If the cluster was replaced, as by a restore, the volume_pool for the
+	 * new cluster. Owned; NULL while the cluster is the same.
+	 */
+	struct volume_pool *successor;
 
 	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t changed;
@@ -85,8 +86,10 @@ RFS_MUST_USE enum rfs_err layout_read_record(struct volume_pool *pool,
 					     uint64_t dir,
 					     struct volume_record *record);
 
-/* Returns true if `dir` has a record that is owned by root and lacks the copy
- * in the extended attribute. */
+/*
+ * Returns true if the volume in `dir` has its record only as a file, without
+ * the copy in an extended attribute. The record must be owned by root.
+ */
 bool layout_has_plain_record(struct volume_pool *pool, uint64_t dir);
 
 /*
@@ -97,8 +100,9 @@ RFS_MUST_USE enum rfs_err layout_discard(struct volume_pool *pool, uint64_t dir,
 					 const char *name);
 
 /*
- * Parses the name of an unfinished volume, KIND-ID.MOMENT.ATTEMPT, and returns
- * its MOMENT token. Returns NULL if the name is malformed, or if `id` is not
+ * Parses the name of an unfinished volume, KIND-ID.MOMENT.ATTEMPT. Returns
+ * MOMENT, the token that identifies the file system snapshot from which the
+ * volume is copied. Returns NULL if the name is malformed, or if `id` is not
  * NULL and the name has another kind or id.
  */
 const char *layout_work_moment(const char *name, enum volume_kind kind,
@@ -132,15 +136,18 @@ void layout_wait(struct volume_pool *pool, int64_t wait_ns);
 struct attempt {
 	enum volume_kind kind;
 	struct volume volume;
-	/* a copy of the request, without its strings */
+	/*
+	 * A copy of the request, without its strings. It gives the new volume's
+	 * owner and mode.
+	 */
 	struct volume_spec owner;
 	char name[POOL_NAME_BYTES];
 	uint64_t work, dir, data;
 	uint64_t from; /* the directory to copy; 0 if nothing is copied */
 	/*
-	 * The name of the file system snapshot to copy from. It is set if this
-	 * attempt fills in the data of a volume snapshot that is already
-	 * visible (volume_record.cut).
+	 * Set if this attempt copies the data of a volume snapshot that is
+	 * already visible (volume_record.cut). It is the name of the file
+	 * system snapshot that keeps that data.
 	 */
 	char cut_name[POOL_NAME_BYTES];
 };
@@ -155,10 +162,11 @@ RFS_MUST_USE enum rfs_err attempt_prepare(struct volume_pool *pool,
 					  struct attempt *attempt);
 
 /*
- * Like attempt_prepare(), for attempt->volume: a snapshot that is already
- * visible, but whose data is not copied yet. Returns EXIST if no copy is needed
- * any more, or if `yields` is set and another attempt exists. Returns CORRUPT
- * if the file system snapshot with the data is lost.
+ * Prepares the copying of data into attempt->volume, a volume snapshot that is
+ * already visible but has no data yet. Returns EXIST if no copy is needed any
+ * more. If `yields` is set, it also returns EXIST if .work has another attempt
+ * to make this copy. Returns CORRUPT if the file system snapshot with the data
+ * is lost.
  */
 RFS_MUST_USE enum rfs_err attempt_resume(struct volume_pool *pool, bool yields,
 					 struct attempt *attempt);
@@ -192,16 +200,16 @@ RFS_MUST_USE enum rfs_err copier_add_volume(struct volume_pool *pool,
 /*
  * Queues the copying of data into a snapshot that is visible but has no data
  * yet, unless that copy is queued already. The copy is repeated until it
- * succeeds. If `yields` is set, the copy gives way to another attempt that
- * exists.
+ * succeeds. If `yields` is set, the copy is not made while .work has another
+ * attempt to make it.
  */
 void copier_add_cut(struct volume_pool *pool, const struct volume *snapshot,
 		    bool yields);
 
 /*
  * Waits for the copying of data into *volume, if that is under way, and returns
- * the copy's error. If the copy outlasts wait_ns, this sets *is_running and
- * updates *volume.
+ * the copy's error. If the copy is still running after wait_ns, the function
+ * sets *is_running and updates *volume.
  */
 RFS_MUST_USE enum rfs_err copier_await(struct volume_pool *pool,
 				       struct volume *volume, int64_t wait_ns,
@@ -229,9 +237,10 @@ void *reaper_empty_trash(void *pool);
 /* --- source_snapshot.c --- */
 
 /*
- * Calls visit() for each file system snapshot whose name has this prefix, and
- * that no unfinished volume in `work` uses. `token` is the rest of the
- * snapshot's name.
+ * Calls visit() for each file system snapshot whose name begins with `prefix`.
+ * It skips the snapshots from which an unfinished volume in the directory
+ * `work` is still being copied. `token` is the part of the name after the
+ * prefix.
  */
 void source_snapshot_visit_unused(struct volume_pool *pool, uint64_t work,
 				  const char *prefix,

@@ -70,7 +70,10 @@ bool volume_pool_is_on_node(const struct volume_pool *pool);
 RFS_MUST_USE enum rfs_err volume_pool_probe(struct volume_pool *pool,
 					    int64_t limit_ns);
 
-/* The cluster's size and free space, or those of a quota above the root. */
+/*
+ * Gets the cluster's size and free space. If a quota covers the volumes' root
+ * directory, gets those of the quota instead.
+ */
 RFS_MUST_USE enum rfs_err volume_pool_space(struct volume_pool *pool,
 					    uint64_t *total_bytes,
 					    uint64_t *free_bytes);
@@ -107,19 +110,20 @@ RFS_MUST_USE enum rfs_err volume_find(struct volume_pool *pool,
 				      struct volume *volume);
 
 /*
- * Like volume_find() for a volume, but volume->record may stay empty. So a
- * volume made by release 0.10 is found without reading its record file, which
- * may have been evicted to the object store.
+ * Finds a volume like volume_find(), but may leave volume->record empty. A
+ * volume made by release 0.10 has its record only in a file, whose data may be
+ * only in the object store. This function does not read that file.
  */
 RFS_MUST_USE enum rfs_err volume_locate(struct volume_pool *pool,
 					const char *id, struct volume *volume);
 
 /*
- * Describes any directory as a static volume, which has no record and the id
- * "". The path must not be derived from a volume id. Returns INVALID if the
- * path is relative, has "..", or leads through a symbolic link or into a
- * snapshot of the file system. It also does so if the directory would expose
- * the records of volumes.
+ * Fills *volume for any existing directory, so that it can be mounted like a
+ * volume (a static volume). The result has no record, and the id "". The path
+ * must not be derived from a volume id. Returns INVALID if the path is
+ * relative, has "..", or leads through a symbolic link or into a snapshot of
+ * the file system. It also returns INVALID if a mount of the directory would
+ * expose the records of volumes.
  */
 RFS_MUST_USE enum rfs_err volume_find_directory(struct volume_pool *pool,
 						const char *path,

@@ -27,8 +27,9 @@ RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
 /*
- * Keeps the records of all mounts of the driver up to date, also when a mount
- * gets a new session. Never returns. Pass volume_pool_current as current_of; a
+ * Each mounted volume has a record of its mount's session. This function keeps
+ * these records up to date for all mounts of the driver, also when a mount gets
+ * a new session. Never returns. Pass volume_pool_current as current_of; a
  * direct call would make the source files depend on each other.
  */
 void users_follow(const struct users_host *first,

@@ -30,18 +30,19 @@ void access_forget(struct command_user *who);
 bool access_is_operator(const struct command_user *who);
 
 /*
- * Returns the user on whose behalf `who` asks. That is normally `who` itself.
- * But when a mount that runs as root reads snapshots or other past states, its
- * request names the calling user. The result's groups are borrowed.
+ * Returns the user whose permissions apply to this request from `who`. That is
+ * normally `who` itself. But a mount that runs as root names the calling user
+ * when it reads snapshots or other past states. The result's groups are
+ * borrowed.
  */
 struct command_user access_reader(const struct command_user *who,
 				  const DistributedFs__FileRequest *request);
 
 /*
  * Checks whether the user may make this read in a past state of the tree, such
- * as a snapshot, that is marked private (past_access.h). Returns OK, ACCESS, or
- * NODATA for an attribute that is hidden from the user. request->ino must be
- * the inode's own number, as in the present tree.
+ * as a snapshot. It is for past states that are marked private (past_access.h).
+ * Returns OK, ACCESS, or NODATA for an attribute that is hidden from the user.
+ * request->ino must be the number that the inode has in the present tree.
  */
 struct past;
 RFS_MUST_USE enum rfs_err
@@ -83,14 +84,17 @@ RFS_MUST_USE enum rfs_err access_owns_session(struct kv *kv, const char *label,
 
 /*
  * Like access_owns_session(), but also accepts an expired session of the same
- * user. A command may ask for the result of a request that the expired session
- * had made.
+ * user. That is needed because a command may ask for the result of a request of
+ * the expired session.
  */
 RFS_MUST_USE enum rfs_err
 access_may_name_session(struct kv *kv, const char *label, uint64_t session);
 
-/* Returns true if the inode's type allows the attribute that `command` sets, or
- * if this state does not know the inode. The check also applies to root. */
+/*
+ * Returns true if the inode's file type allows the extended attribute that
+ * `command` sets, or if the state `kv` does not have the inode. The check also
+ * applies to root.
+ */
 bool access_type_fits(struct kv *kv, const struct command *command);
 
 /*

@@ -46,8 +46,8 @@ void member_feed_report(struct member_feed *feed,
 bool member_feed_look(struct member_feed *feed);
 
 /*
- * Like member_feed_look(), but also reads the number that identifies the
- * cluster from the state.
+ * Like member_feed_look(), but also updates feed->cluster, the cluster's id,
+ * from the replicated state.
  */
 bool member_feed_tick(struct member_feed *feed);
 

@@ -16,12 +16,14 @@
 #include "storaged/core/auth/client_record.h"
 
 /*
- * A client that has joined may read inodes to which it has exclusive rights
- * without a read barrier, the wait for the latest committed entries. But a node
- * without a barrier could miss that the client was removed. So it skips the
- * barrier only within ROLL_TRUST_NS of the last one (H16). The removal of a
- * client is confirmed only after ROLL_REMOVAL_NS, which adds a margin for
- * differing clock rates (J6).
+ * Before a read, a node normally waits for the latest committed entries (a read
+ * barrier). It may skip the barrier if a joined client reads inodes to which
+ * that client has exclusive rights. But then the node could miss that the
+ * client was removed. So it skips the barrier only within ROLL_TRUST_NS of its
+ * last barrier (H16).
+ *
+ * The removal of a client is confirmed only after ROLL_REMOVAL_NS, which adds a
+ * margin for differing clock rates (J6).
  */
 #define ROLL_TRUST_NS	(250 * NS_PER_MS)
 #define ROLL_REMOVAL_NS (ROLL_TRUST_NS * 5 / 4)
@@ -41,8 +43,10 @@ struct roll {
  * sections of raftfs.conf. Both pointers are borrowed. */
 void roll_init(struct roll *roll, struct config *config, struct state *state);
 
-/* Reads the clients from the state again if is_outdated is set. Returns true if
- * it has read them. */
+/*
+ * If roll->is_outdated is set, reads the list of joined clients from the
+ * replicated state again. Returns true if it has read the list.
+ */
 bool roll_follow(struct roll *roll);
 
 /* Returns the section of raftfs.conf with this name, or NULL. */

@@ -85,8 +85,8 @@ void ticketing_show(struct ticketing *ticketing, const struct command_user *who,
 		    struct reached **reached, DistributedFs__FileAttr *attr);
 
 /*
- * Returns the ticket that lets `who` address `ino` by its number, for a
- * directory entry that is listed without attributes.
+ * Returns a ticket: the signed proof that `who` may address `ino` by its
+ * number. Use it for a directory entry that is listed without attributes.
  */
 uint64_t ticketing_list(struct ticketing *ticketing,
 			const struct command_user *who,

@@ -67,14 +67,14 @@ void share_add(struct share *share, enum share_kind kind, int64_t change);
 uint64_t share_count(const struct share *share, enum share_kind kind);
 
 /*
- * A user's sessions and open files are counted in the replicated state, so the
- * count includes those opened earlier or through other nodes. share_set()
- * records such a count. share_add() then follows the changes that this node
- * hears of. The node does not hear of everything that ends, so the count can
- * become too high and must be repeated.
+ * The replicated state has a user's sessions and open files, including those
+ * opened earlier or through other nodes. The caller counts them there, and
+ * stores the count with share_set(). share_add() then follows the changes that
+ * this node hears of. The node does not hear of everything that ends, so the
+ * count can become too high, and the caller must count again.
  *
  * share_is_counted() returns true after the first share_set(). share_is_due()
- * returns true if the last share_set() is old enough to count again.
+ * returns true if it is time to count again.
  */
 bool share_is_counted(const struct share *share, enum share_kind kind);
 bool share_is_due(const struct share *share, enum share_kind kind,

@@ -78,8 +78,11 @@ typedef void bucket_listed(void *ctx, enum rfs_err err, char *const *names,
 void bucket_list(struct bucket *bucket, const char *prefix, const char *after,
 		 bucket_listed *done, void *ctx);
 
-/* Returns a number that identifies the connection to objectd. Endpoint, bucket,
- * prefix and key stay the same while this number does. */
+/*
+ * Returns a number that identifies the connection to objectd, the daemon that
+ * talks to the object store. While the number stays the same, objectd uses the
+ * same endpoint, bucket, prefix and encryption key.
+ */
 uint64_t bucket_connection(const struct bucket *bucket);
 
 /* Returns when objectd last reported that the data of a GET is arriving, or 0

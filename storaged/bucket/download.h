@@ -43,11 +43,16 @@ struct download {
 	 * does not wait.
 	 */
 	struct download_lane *lane;
-	/* The error of a recent read of this chunk, if no request was sent
-	 * because of that error; otherwise OK. */
+	/*
+	 * If a recent read of this chunk has failed, the download fails at
+	 * once, without a request. This is then the error of that earlier read;
+	 * otherwise OK.
+	 */
 	enum rfs_err remembered;
-	/* The request that covered the chunk; its err is OK if it brought the
-	 * data. */
+	/*
+	 * The request to the object store that included this chunk. Its `err`
+	 * is OK if the data arrived.
+	 */
 	struct failed_read request;
 };
 
@@ -90,9 +95,9 @@ bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,
 		      size_t size);
 
 /*
- * Returns true if the object store seems to be unreachable: a recent download
- * has failed, no test read (probe) confirms access, and no peer reads for this
- * node.
+ * Returns true if the object store seems to be unreachable. That is so if a
+ * recent download has failed, no test read (store_probe.h) shows that access
+ * works, and no peer reads from the object store for this node.
  */
 bool downloads_are_failing(const struct downloads *downloads);
 

@@ -29,9 +29,10 @@ void evidence_free(struct evidence *evidence);
 void evidence_tick(struct evidence *evidence);
 
 /*
- * Returns true if, in the last 30 s, some node has verified the chunk at its
- * present place in the object store. Otherwise it starts such a check, unless
- * too many are running, and returns false. Call it again soon.
+ * Returns true if, in the last 30 s, some node has read the chunk from its
+ * present place in the object store and found the right hash. Otherwise it
+ * starts such a check, unless too many are running, and returns false. The
+ * caller should then ask again soon.
  */
 bool evidence_seek(struct evidence *evidence, struct kv *kv, uint64_t chunk);
 

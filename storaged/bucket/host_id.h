@@ -11,10 +11,13 @@
 
 #define HOST_ID_FILE "/etc/machine-id"
 
-/* Returns the node's home, which is never 0. The number survives a reboot. It
- * differs for a copy of the directory, for another path, and for another
- * content of host_file, which may be absent. The catalog stores the number, so
- * its calculation must never change. */
+/*
+ * Returns a hash, never 0, that identifies the host and the node's data
+ * directory. The hash survives a reboot. It differs for a copy of the
+ * directory, for another path, and for another content of host_file, which may
+ * be absent. The replicated state stores the hash, so its calculation must
+ * never change.
+ */
 uint64_t host_id_of(const char *data_dir, const char *host_file);
 
 #endif

@@ -30,9 +30,10 @@ struct specimen {
 };
 
 /*
- * Chooses the next object to verify, and sets the fields that say what to read.
- * Successive calls choose each checkpoint in turn, and then one more data
- * object. Returns false if this call found nothing to read.
+ * Chooses the next object to verify, and sets the fields of *specimen that say
+ * what to read. While verifications fail, successive calls try all checkpoints
+ * in turn, and then the data objects. Returns false if this call found nothing
+ * to read.
  */
 bool specimen_choose(struct specimen *specimen, struct kv *kv,
 		     uint64_t generation);

@@ -36,14 +36,15 @@ struct objects_deps {
 
 /* Returns NULL if out of memory. deps->store_probe is not used. */
 struct store_probe *store_probe_new(const struct objects_deps *deps);
-void store_probe_free(
-	/* Call store_probe_free() after bucket_stop(). It accepts NULL. */
-	struct store_probe *store_probe);
+/* Call it after bucket_stop(). It accepts NULL. */
+void store_probe_free(struct store_probe *store_probe);
 
 /* Call it once a second. */
 void store_probe_tick(struct store_probe *store_probe);
-/* Tells the probe whether this node has applied all that was committed when its
- * state was opened. */
+/*
+ * Tells the probe whether this node has caught up. That means it has applied
+ * all log entries that were committed when it opened its state.
+ */
 void store_probe_set_caught_up(struct store_probe *store_probe,
 			       bool is_caught_up);
 /*
@@ -56,12 +57,15 @@ void store_probe_doubt(struct store_probe *store_probe);
  * accepted an upload again. */
 void store_probe_refused(struct store_probe *store_probe);
 void store_probe_accepted(struct store_probe *store_probe);
-/* Returns true if the latest of those two reports was a refusal, at most an
- * hour ago. */
+/*
+ * Returns true if store_probe_refused() was called at most an hour ago, and
+ * store_probe_accepted() was not called since.
+ */
 bool store_probe_was_refused(const struct store_probe *store_probe);
 /*
- * Keeps the object store's last refusal from expiring. Call it while a failed
- * upload waits for its next attempt, so that the refusal is still reported.
+ * A refusal by the object store is normally reported for only an hour. This
+ * call keeps the last refusal from expiring. Call it while a failed upload
+ * waits for its next attempt.
  */
 void store_probe_keep_refusal(struct store_probe *store_probe);
 
@@ -73,7 +77,7 @@ bool store_probe_is_current(const struct store_probe *store_probe);
 /*
  * Returns true if objectd, the daemon that talks to the object store, still has
  * the settings with which the probe succeeded. If false, an upload that has
- * just ended may be in another bucket, or have another key.
+ * just ended may have gone to another bucket, or used another encryption key.
  */
 bool store_probe_is_same_store(const struct store_probe *store_probe);
 /*
@@ -88,9 +92,10 @@ bool store_probe_is_good(const struct store_probe *store_probe);
  */
 bool store_probe_is_trusted(const struct store_probe *store_probe);
 /*
- * Returns true if a probe has succeeded very recently. A call starts a new
- * probe before that result gets too old, so frequent calls cause more probes.
- * The function does not read the replicated state.
+ * Returns true if a probe (a test read from the object store) has succeeded
+ * very recently. It also starts a new probe if that result will soon be too
+ * old, so frequent calls cause more probes. The function does not read the
+ * replicated state.
  */
 bool store_probe_confirm(struct store_probe *store_probe);
 /* Returns a message that says why this node cannot use the object store.
@@ -113,19 +118,24 @@ bool store_probe_catalog(const struct store_probe *store_probe,
 bool store_probe_leads(const struct store_probe *store_probe,
 		       struct catalog *catalog);
 
-/* Returns OK if this node may send a PUT for the object `id` now.
+/*
+ * Returns OK if this node may send a PUT for the object `id` now.
  *
- * Returns BUSY if the object store's settings are not proven, because a PUT
- * with a wrong key could later replace the right object (O7). Returns STALE if
- * the caller must give the object up: the log has abandoned it and would not
- * record it (O2), another node leads, or the object store is not on.
+ * Returns BUSY if no probe has confirmed the object store's settings. A PUT
+ * with a wrong encryption key could otherwise replace the right object later
+ * (O7).
+ *
+ * Returns STALE if the caller must give the upload up. That is so if a log
+ * entry has cancelled the upload, which then cannot be recorded (O2). It is
+ * also so if another node leads, or if the object store is not on.
  */
 RFS_MUST_USE enum rfs_err
 store_probe_admit_put(const struct store_probe *store_probe, uint64_t id);
 
 /*
  * store_probe_member_ids() writes the node id of each member into `ids`, as a
- * u32, and returns the filled bytes. The commands of commands.h take this list.
+ * u32, and returns the filled bytes. The log commands in
+ * core/objects/commands.h take this list as member_ids.
  */
 #define MEMBER_IDS_BYTES (CONFIG_NODES_MAX * sizeof(uint32_t))
 struct bytes store_probe_member_ids(const struct objects_deps *deps,

@@ -25,8 +25,8 @@ void store_route_free(struct store_route *route);
 
 /*
  * Reads a range of the object `name`, and passes the data or an error to
- * done(), as bucket_get() does. The error CLOSED means that no node that
- * answers can use the object store.
+ * done(), as bucket_get() does. The error CLOSED means that neither this node
+ * nor any reachable peer can use the object store.
  */
 void store_route_get(struct store_route *route, const char *name,
 		     uint64_t offset, uint32_t bytes, bucket_done *done,
@@ -48,8 +48,10 @@ void store_route_serve(struct store_route *route, const char *name,
 /* Returns true if the object store has answered through a peer in the last few
  * seconds. */
 bool store_route_has_peer(const struct store_route *route);
-/* Returns this node's own error from a recent read that then succeeded through
- * a peer, or "". */
+/*
+ * If a recent read failed on this node but succeeded through a peer, returns
+ * the error text of this node's attempt. Otherwise returns "".
+ */
 const char *store_route_fault(const struct store_route *route);
 
 #endif

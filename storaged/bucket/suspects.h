@@ -70,12 +70,16 @@ enum rfs_err suspects_admit(struct suspects *suspects,
 /* Returns true if a read of the object has failed, and none has worked
  * since. */
 bool suspects_has(const struct suspects *suspects, uint64_t id);
-/* Returns true if the object fails lastingly, according to this node's reads or
- * to the log. */
+/*
+ * Returns true if the object counts as damaged: this node's reads of it keep
+ * failing, or a log entry has marked it as damaged.
+ */
 bool suspects_is_damaged(const struct suspects *suspects, uint64_t id);
 
-/* Returns a message with the reason of the object's last failure, or NULL
- * unless suspects_has(). */
+/*
+ * Returns a message that says why the last read of the object failed. Returns
+ * NULL if suspects_has() is false for the object.
+ */
 const char *suspects_reason(const struct suspects *suspects, uint64_t id);
 /*
  * Returns a message with the reason of the latest failure of any damaged

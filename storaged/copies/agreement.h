@@ -43,7 +43,8 @@ void agreement_free(struct agreement *agreement);
 
 /*
  * Saves the checksum of the committed state, for comparison with other nodes.
- * Call it whenever the timestamps of the log entries pass into a new second.
+ * Call it whenever the timestamp of a log entry is in a later second than that
+ * of the entry before it.
  */
 void agreement_keep_digest(struct agreement *agreement);
 

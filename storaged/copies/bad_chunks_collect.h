@@ -43,9 +43,10 @@ void bad_chunks_collect_tick(struct bad_chunks_collect *collect);
 void bad_chunks_collect_refresh(struct bad_chunks_collect *collect);
 
 /*
- * Takes this node's applied log index as the goal for all members. A member
- * that has not applied the log that far counts as behind. A report counts as
- * current only after each member has had a second to reach the goal.
+ * Takes this node's applied log index as a goal that all members must reach. A
+ * member that has not applied the log that far counts as behind. While a member
+ * is behind, reports are not marked as current, but at most for one second
+ * after this call.
  */
 void bad_chunks_collect_set_goal(struct bad_chunks_collect *collect);
 
@@ -58,8 +59,10 @@ void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
 			       DistributedFs__VerifyDepth depth,
 			       uint32_t except);
 
-/* Returns true for this node, and for a connected peer that has not left a
- * request unanswered for long. */
+/*
+ * Returns true if `node` is this node, or a connected peer that answers
+ * requests without a long delay.
+ */
 bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
 				uint32_t node);
 

@@ -72,8 +72,11 @@ void chunk_scrub_verify(struct chunk_scrub *scrub,
 			DistributedFs__VerifyDepth depth);
 bool chunk_scrub_is_working(const struct chunk_scrub *scrub);
 
-/* Returns true if the bad-chunk list names every needed chunk of which this
- * node lacks a sound copy, as far as the node knows. */
+/*
+ * Returns true if this node's list of bad chunks is complete, as far as the
+ * node knows. The list then names every chunk that the node should have, but
+ * has no sound copy of.
+ */
 bool chunk_scrub_is_complete(const struct chunk_scrub *scrub);
 
 void chunk_scrub_status(const struct chunk_scrub *scrub,

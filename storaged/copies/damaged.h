@@ -16,8 +16,8 @@ struct damaged;
 struct state;
 
 /*
- * Callbacks that select the chunks to look for. Their kv is the present state,
- * also while a snapshot is walked.
+ * Callbacks that select the chunks to look for. Their argument `kv` is always
+ * the present state, even while the files of a snapshot are searched.
  */
 struct damaged_rule {
 	/*
@@ -30,8 +30,11 @@ struct damaged_rule {
 	void *ctx;
 };
 
-/* Selects the chunks in damaged objects. In snapshots, it selects only those
- * that the present tree does not use. */
+/*
+ * A rule that selects the chunks that lie in damaged objects of the object
+ * store. In snapshots, it selects only those chunks that the present tree does
+ * not use.
+ */
 extern const struct damaged_rule damaged_in_objects;
 
 /* Returns NULL if out of memory. */
@@ -39,8 +42,10 @@ struct damaged *damaged_new(const struct runtime *rt, struct state *state,
 			    const struct damaged_rule *rule);
 void damaged_free(struct damaged *damaged); /* may be NULL */
 
-/* Ends the walk, because the rule now selects other chunks. A client that reads
- * the walk's results gets STALE. */
+/*
+ * Cancels the search through the tree. Call it when the set of chunks to look
+ * for has changed. A client that is reading the search's results gets STALE.
+ */
 void damaged_forget(struct damaged *damaged);
 
 /*

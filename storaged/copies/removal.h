@@ -18,8 +18,11 @@
 void removal_begin(struct bad_chunks_collect *collect, uint32_t leaving,
 		   bool is_replaced);
 
-/* is_unlinked says that the leader has no link to the leaving node, as happens
- * after that node has lost its log. */
+/*
+ * Decides whether the node `leaving` may be removed. is_unlinked is true if the
+ * leader has no connection to that node, as happens after the node has lost its
+ * log.
+ */
 struct copy_count_removal removal_judge(struct bad_chunks_collect *collect,
 					struct kv *kv, uint32_t leaving,
 					bool is_replaced, bool is_unlinked);

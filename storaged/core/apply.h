@@ -20,15 +20,15 @@ struct freed {
 };
 
 /*
- * The amounts by which a command exceeds the limits of quotas (overdraft.h). A
- * command checks its quotas at most twice. Each check covers two limits (files,
- * bytes) in two quotas (directory, user). That gives at most 8 amounts.
+ * The most amounts by which one command can exceed quota limits (overdraft.h).
+ * A command checks its quotas at most twice. Each check covers two limits
+ * (files, bytes) in two quotas (directory, user). That gives at most 8 amounts.
  */
 #define APPLY_DRAWS_MAX 8u
 struct apply_overdraft {
 	bool is_allowed;
 	bool is_metered;
-	struct bytes label; /* the label of the command's session */
+	struct bytes label; /* identifies the client of the command's session */
 	struct apply_draw {
 		uint64_t account;
 		uint64_t amount;
@@ -52,8 +52,8 @@ struct apply {
 	/* The time that users see; it goes into the times of inodes. */
 	int64_t file_ns;
 	/*
-	 * Cluster time is corrected gradually. This is the part of the
-	 * correction that was still outstanding after the previous entry
+	 * The time that users see is corrected gradually. This is the part of
+	 * the correction that was not yet made after the previous entry
 	 * (entrytime.h).
 	 */
 	int64_t unslewed_before_ns;
@@ -66,13 +66,16 @@ struct apply {
 	 * waits for, because an earlier change of its extents is unfinished.
 	 */
 	uint64_t awaited_ino;
-	/* Records that this entry has removed, as counted by
-	 * apply_may_discard(). */
+	/*
+	 * The number of records of deleted files that this entry has removed.
+	 * apply_may_discard() counts and limits them.
+	 */
 	uint32_t discard_count;
 	/*
-	 * If result->wait is MACHINE_WAIT_ROOM: the directory quota and the
-	 * user's quota that lack room, or 0. Delegations that have reserved
-	 * room in these quotas must end.
+	 * If result->wait is MACHINE_WAIT_ROOM, these name the directory quota
+	 * and the user whose quota lack room; otherwise 0. Clients may have
+	 * reserved room in these quotas for their delegations, which must then
+	 * end.
 	 */
 	uint64_t awaited_quota;
 	uint64_t awaited_uid;
@@ -89,8 +92,10 @@ struct apply {
 	 */
 	uint64_t hold;
 	uint64_t new_ino; /* the number for the inode that the part makes */
-	/* True if the delegation has reserved quota room for the part
-	 * (reservations.h). */
+	/*
+	 * True if the client has reserved room in the quotas for this command
+	 * in advance (reservations.h).
+	 */
 	bool is_prepaid;
 	/* For batch.c: the part's offset in the batch's data, memory for the
 	 * part's decoded command, and the function that runs a command. */

@@ -41,8 +41,9 @@ void batch_put(struct writer *w, const struct batch_part *part)
 }
 
 /*
- * A command in a batch must not split its data into slices. Each slice takes a
- * chunk id, and those ids belong to the following commands of the batch.
+ * A command in a batch must not have slices: data that is cut into several
+ * chunks. Such chunks take consecutive ids, and the ids after the first belong
+ * to the following commands of the batch.
  */
 bool batch_takes(const struct command *command)
 {
@@ -86,8 +87,10 @@ static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 	       !(a->meta.bounded && has_remains(a->kv, ino));
 }
 
-/* Returns true if the name does not exist, or the delegation covers its
- * inode. */
+/*
+ * Returns true if the name does not exist in `dir`, or if the inode that it
+ * names belongs to the delegation `hold`.
+ */
 static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 		      struct bytes name)
 {
@@ -143,9 +146,10 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 }
 
 /*
- * Decides whether a->command may run. It is one command of a "late" batch,
- * which arrived after the cluster had broken the delegation `late`. Returns
- * HELD if the command must wait, and HOLD_LOST if it is refused.
+ * Decides whether a->command, one command of a batch, may run. The batch is
+ * "late": it arrived after the cluster had taken its delegation away by force.
+ * `late` is the record of that delegation. Returns HELD if the command must
+ * wait, and HOLD_LOST if it is refused.
  */
 static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 {
@@ -175,9 +179,9 @@ static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
 
 /*
  * Decodes, checks and applies one command of a batch. If the cluster has
- * already broken the batch's delegation, `late` is the record of that
- * delegation; otherwise it is NULL. The functions below use `late` in the same
- * way.
+ * already taken the batch's delegation away by force, `late` is the record of
+ * that delegation; otherwise it is NULL. The functions below use `late` in the
+ * same way.
  */
 static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 			     const struct batch_part *part)
@@ -188,8 +192,9 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 					  a->part_command);
 
 	/*
-	 * VERSION becomes INVALID: a batch has a format at least as new as its
-	 * commands, so a command in an unknown format is malformed.
+	 * Report VERSION as INVALID. A batch always has a format at least as
+	 * new as its commands. So a command in an unknown format can only be
+	 * malformed.
 	 */
 	if (err == RFS_ERR_OK)
 		err = check(a, batch->target, a->part_command, part);
@@ -286,8 +291,9 @@ static enum rfs_err complete_parts(struct apply *a, struct lapsed *late,
 
 /*
  * Handles a batch that was sent again, and whose first `done_parts` commands
- * are applied already. The next command had to wait (bounds.h), so the batch
- * continues there. If no command is left, the batch is complete.
+ * are applied already. The batch stopped there because its next command had to
+ * wait (bounds.h). It now continues with that command. If no command is left,
+ * the batch is complete.
  */
 static enum rfs_err resume(struct apply *a, uint64_t done_parts)
 {
@@ -363,8 +369,9 @@ static enum rfs_err run_late(struct apply *a)
 		return RFS_ERR_HOLD_LOST;
 	if (late.is_whole && a->part == 0 && late.failure == RFS_ERR_OK) {
 		/*
-		 * Other sessions may have delegations of these inodes, with
-		 * unsent changes. Recall those delegations first.
+		 * Other sessions may have got delegations of the same inodes
+		 * meanwhile, and may have unsent changes. Ask those sessions to
+		 * return their delegations first.
 		 */
 		if (lapsed_is_spoiled(a, &late))
 			late.failure = RFS_ERR_HOLD_LOST;
@@ -395,8 +402,9 @@ enum rfs_err batch_run(struct apply *a)
 		return run_late(a);
 	/*
 	 * An empty batch with HOLD_END ends a delegation that the cluster has
-	 * broken, even if its count of earlier commands is wrong. After a crash
-	 * or lost changes, the client may not know that count.
+	 * taken away by force. A batch normally must state how many commands
+	 * were sent before it. That number is not checked here, because after a
+	 * crash or lost changes the client may not know it.
 	 */
 	if (ends && command->data.bytes == 0 && find_lapsed(a, &late)) {
 		delegations_end(a, late.number);

@@ -36,9 +36,9 @@
 
 /*
  * Values for the field `seq` of a command inside a batch. Mounts before 0.16
- * use FENCED for a change that relies on file locks of the delegation's
- * session. Such a change fails if another session sends it after the delegation
- * was broken.
+ * use FENCED for a change that relies on file locks of their session. If the
+ * cluster has taken the delegation away by force, such a change is accepted
+ * only from that same session.
  */
 #define BATCH_SEQ_PLAIN	 1u
 #define BATCH_SEQ_FENCED 2u
@@ -47,9 +47,9 @@ struct batch_part {
 	union {
 		uint64_t new_ino;
 		/*
-		 * Used only between a remote client and its node. It is the
-		 * signature from the receipt that the client got when it sent
-		 * this command's data in advance.
+		 * Used only between a remote client and its node. A client may
+		 * send a command's data in advance, and then gets a signed
+		 * receipt. This is the signature from that receipt.
 		 */
 		uint64_t signature;
 	};

@@ -67,9 +67,9 @@ static bool turns_time(const struct command *command)
 }
 
 /*
- * A command that uses a later feature of its op gets that feature's format
- * version. A node that does not know the feature then stops, instead of
- * misreading the command.
+ * Features that were added to an op later have a newer format version. A
+ * command that uses such a feature gets that version. A node that does not know
+ * the feature then stops, instead of misreading the command.
  */
 uint8_t command_version(const struct command *command)
 {
@@ -448,10 +448,11 @@ static enum rfs_err check_compact(const struct command *command)
 }
 
 /*
- * Checks the numeric fields of a RELOCATE. Its range may cover one unit of
- * compaction (up to a chunk's size) and the neighbouring units. The range may
- * lie beyond INODE_SIZE_MAX: an unfinished overwrite parks extents there, and a
- * snapshot may still show them.
+ * Checks the numeric fields of a RELOCATE, a command of compaction. Compaction
+ * works on file ranges of up to a chunk's size, and the command may cover one
+ * such range and its neighbours. Its offset may lie beyond INODE_SIZE_MAX: an
+ * unfinished overwrite keeps its new extents there, and a snapshot may still
+ * show them.
  */
 static bool relocation_is_in_range(const struct command *command)
 {

@@ -83,7 +83,7 @@
  */
 #define COMMAND_VERSION_PRUNES 13u
 #define COMMAND_VERSION_LEASED	    14u /* HOLD_LEASED */
-#define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED, BATCH with HOLD_REMOTE */
+#define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED; flag HOLD_REMOTE */
 #define COMMAND_VERSION_LAPSES 22u /* HOLD_LAPSING, BATCH with HOLD_LATE */
 #define COMMAND_VERSION_COMPACT	    14u
 #define COMMAND_VERSION_RELOCATE    23u
@@ -108,17 +108,21 @@
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
-#define COMMAND_VERSION_TREES	24u /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS */
+/* This format added HOLD_TREE, REAP, and a BATCH with HOLD_XATTRS. */
+#define COMMAND_VERSION_TREES	24u
 /* This format added HOLD_WALK, and a BATCH above COMMAND_INLINE_MAX_BYTES. */
 #define COMMAND_VERSION_WALKS	25u
-#define COMMAND_VERSION_NOTES	26u /* command.note, NOTES, CALL_SESSIONS, FENCE */
+/* This format added command.note, NOTES, CALL_SESSIONS and FENCE. */
+#define COMMAND_VERSION_NOTES	26u
 #define COMMAND_VERSION_UNDO	26u /* UNDO_POINT */
-#define COMMAND_VERSION_CLAIMS	27u /* EXPIRE_CLAIMING, LOCK_RECLAIM, HOLD_WHOLE */
+/* This format added EXPIRE_CLAIMING, LOCK_RECLAIM and HOLD_WHOLE. */
+#define COMMAND_VERSION_CLAIMS	27u
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
 /*
- * From this format on, members may have roles, such as witness. The only
- * command in this format is the NOOP that raises the cluster's version to it.
+ * From this format on, members may have roles, such as witness. No op needs
+ * this format. It occurs only in the NOOP that switches the cluster to this
+ * format.
  */
 #define COMMAND_VERSION_ROLES	  29u
 #define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
@@ -134,8 +138,11 @@
 #define COMMAND_THINNED_MAX 256u
 #define COMMAND_THINNED_BYTES ((size_t)24)
 
-/* Long inline data is cut into slices of this size. Each slice becomes a chunk
- * of its own, because a read from a pack verifies a whole chunk. */
+/*
+ * Long file data inside a log entry is cut into slices of this size, and each
+ * slice becomes a separate chunk. The reason is that a read must verify the
+ * hash of a whole chunk if that chunk shares a file (a pack) with others.
+ */
 #define COMMAND_SLICE_BYTES ((size_t)64 * 1024)
 #define COMMAND_SLICES_MAX  16u
 #define COMMAND_VERSION_STORED	  28u /* BATCH with HOLD_STORED */
@@ -147,10 +154,12 @@
  */
 #define COMMAND_NOTES_MAX      256u
 
-/* The most inodes in one ACCESSED, and the bytes of each item: inode number and
- * version. From format COMMAND_VERSION_READ_TIMES on, the time of the read may
- * follow; then the number of inodes is odd, so that the length tells the two
- * forms apart. */
+/*
+ * The most inodes in one ACCESSED, and the bytes of each item. An item has an
+ * inode's number and version. From format COMMAND_VERSION_READ_TIMES on, each
+ * item may also have the time of the read. A list with times always has an odd
+ * number of items, so that its length tells the two forms apart.
+ */
 #define COMMAND_ACCESSED_MAX   60u
 #define COMMAND_ACCESSED_BYTES 16u
 #define COMMAND_ACCESSED_TIMED_BYTES 24u
@@ -175,9 +184,9 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 #define COMMAND_VERSION_KEEP_ALIVE 23u
 
 /*
- * This format added the STEER_TIME commands that change the rate of cluster
- * time at once (FILETIME_TURN), or that set a rate outside the range around 0
- * (band 0 of common/filetime.h).
+ * This format added two kinds of STEER_TIME command. One changes the rate of
+ * cluster time at once (FILETIME_TURN). The other sets a rate correction
+ * outside the normal range around 0 (band 0 of common/filetime.h).
  */
 #define COMMAND_VERSION_TURN 23u
 
@@ -224,9 +233,11 @@ enum command_op {
 	/* [node, length: number of ids] Give the node a range of consecutive
 	 * chunk ids -> value = the first id. No session, no seq. */
 	COMMAND_GRANT = 5,
-	/* [target: first id of the range] End a range of chunk ids. Later
-	 * entries cannot name those of its ids that are still unused. No
-	 * session, no seq. */
+	/*
+	 * [target: first id of the range] End a range of chunk ids that GRANT
+	 * gave to a node. The range's unused ids become invalid for later
+	 * entries. No session, no seq.
+	 */
 	COMMAND_EXPIRE_GRANT = 6,
 
 	/* Ops on names. `ino` is the parent directory, and result.attr
@@ -270,14 +281,17 @@ enum command_op {
 	COMMAND_PUT = 45,
 
 	/*
-	 * The next two ops serve sessions that open files without a log entry.
-	 * Such a session pins an open file, to keep it, only when the file
-	 * loses its last name (orphan_acks.h).
+	 * The next two ops serve sessions that open files without telling the
+	 * cluster. Only when an open file loses its last name does such a
+	 * session send OPEN (a "pin"), so that the cluster keeps the file
+	 * (orphan_acks.h).
 	 */
-	/* [target: log index] The session declares that it has pinned each of
-	 * its open files that lost its last name up to this index. No seq.
-	 * INVALID: the index is not applied yet, or the session is not from
-	 * OPEN_KEEPER. */
+	/*
+	 * [target: log index] The session declares that it has checked all
+	 * files that lost their last name up to this index, and has pinned
+	 * those that it has open. No seq. INVALID: the index is not applied
+	 * yet, or the session is not from OPEN_KEEPER.
+	 */
 	COMMAND_SETTLE = 46,
 	/*
 	 * Open a session, with the fields of OPEN_SESSION. This session does
@@ -301,14 +315,15 @@ enum command_op {
 	COMMAND_END_OVERDUE = 50,
 	/*
 	 * [target: a session, or 0 for all] End sessions that have timed out,
-	 * like END_OVERDUE. For sessions from OPEN_KEEPER, the state keeps the
-	 * answers to their commands (expired.h). No session, no seq.
+	 * like END_OVERDUE. If a session was opened by OPEN_KEEPER, the answers
+	 * to its commands are kept, so that its client can still learn them
+	 * (expired.h). No session, no seq.
 	 */
 	COMMAND_EXPIRE_KEEPING = 160,
 	/*
-	 * End sessions that have timed out, like EXPIRE_KEEPING. The client's
-	 * next session may also get back the file locks that nobody else has
-	 * taken (lock_claims.h).
+	 * End sessions that have timed out, like EXPIRE_KEEPING. In addition,
+	 * the client may later get an ended session's file locks back in a new
+	 * session, unless somebody else has taken them (lock_claims.h).
 	 */
 	COMMAND_EXPIRE_CLAIMING = 216,
 	/*
@@ -336,16 +351,21 @@ enum command_op {
 	 */
 	COMMAND_STEER_TIME = 120,
 
-	/* [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
-	 * KILLPRIV] WRITE, then SETATTR of anything but the size, in one step:
-	 * what a program wrote and the attributes that it then set. */
+	/*
+	 * [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
+	 * KILLPRIV] A WRITE and then a SETATTR, in one step. It serves a
+	 * program that writes a file and then sets its attributes. The size
+	 * cannot be set.
+	 */
 	COMMAND_WRITE_SET = 56,
-	/* [ino offset content ranges mtime_ns flags: APPEND KILLPRIV] WRITE to
+	/*
+	 * [ino offset content ranges mtime_ns flags: APPEND KILLPRIV] WRITE to
 	 * several places. The content is one chunk with the data of all ranges,
 	 * end to end. Without ranges, the content is written at `offset`.
-	 * mtime_ns is the time of the program's write, and is used if the
-	 * session has the file's delegation. LIMIT: the ranges replace too many
-	 * extents; write them one by one. */
+	 * mtime_ns is the time of the program's write. The file gets that time
+	 * if the session has the exclusive right to it (HOLD_FILE). LIMIT: the
+	 * ranges replace too many extents; write them one by one.
+	 */
 	COMMAND_WRITE_RANGES = 86,
 
 	/*
@@ -378,7 +398,8 @@ enum command_op {
 	 * the file with these. The session loses its waiting requests and its
 	 * lock delegation. With the flag, it takes the lock delegation if no
 	 * other session wants the locks -> value = 1 if it did. Errors: LOCKED;
-	 * NOENT if the file's lock record did not involve the session.
+	 * NOENT if the cluster's record of the file's locks did not mention the
+	 * session.
 	 */
 	COMMAND_LOCK_RESET = 63,
 	/* [ino target: an expired session of this client, data: its locks,
@@ -420,9 +441,10 @@ enum command_op {
 	COMMAND_HOLD_RECALL = 73,
 	/*
 	 * [] Proposed when the cluster is full, so that users can delete files.
-	 * Normally a change waits for the unsent changes of a delegation that
-	 * the cluster has broken (guards.h). After this op, UNLINK and RMDIR do
-	 * not wait for the present such delegations, until the delegation's
+	 * If the cluster has taken a delegation away by force, changes of its
+	 * inodes normally wait for its client's unsent changes (guards.h). This
+	 * op marks each delegation that causes such waits now. UNLINK and RMDIR
+	 * do not wait for a marked delegation. The mark ends when the client's
 	 * next change arrives. No session, no seq.
 	 */
 	COMMAND_ADMIT_REMOVALS = 220,
@@ -451,8 +473,11 @@ enum command_op {
 	 * has asked the session to return that delegation.
 	 */
 	COMMAND_HOLD_FILE = 85,
-	/* [offset: a log index] End the leases that were recalled at or before
-	 * this index -> value = how many ended. No session, no seq. */
+	/*
+	 * [offset: a log index] End leases by force. This affects each lease
+	 * whose session was asked to return it at or before this index -> value
+	 * = how many ended. No session, no seq.
+	 */
 	COMMAND_LEASE_BREAK = 77,
 
 	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] Set
@@ -491,8 +516,9 @@ enum command_op {
 	 * not root gets PERM.
 	 */
 	/*
-	 * [name, offset: a log index] Take a named snapshot. Delegations that
-	 * began up to this index must end first. Errors: EXIST, FULL.
+	 * [name, offset: a log index] Take a named snapshot. Clients must first
+	 * return the delegations that they got up to this index, because they
+	 * may have unsent changes. Errors: EXIST, FULL.
 	 */
 	COMMAND_SNAPSHOT = 100,
 	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
@@ -503,23 +529,24 @@ enum command_op {
 	 */
 	COMMAND_SET_WINDOW = 102,
 	/*
-	 * Set the period for which past states are kept, like SET_WINDOW. The
-	 * window then counts as the cluster's default, which THIN_WINDOW may
-	 * thin out.
+	 * Set the period for which past states are kept, like SET_WINDOW, but
+	 * mark it as the cluster's default setting. With the default setting,
+	 * THIN_WINDOW may drop states before the period is over.
 	 */
 	COMMAND_DEFAULT_WINDOW = 221,
 	/*
-	 * [] Drop the past states that the window keeps, whether it is the
-	 * default window or not. The window begins again now.
+	 * [] Drop all past states that are kept because of SET_WINDOW or
+	 * DEFAULT_WINDOW. The period of kept states begins again now.
 	 */
 	COMMAND_FORGET = 222,
 	/*
 	 * [offset: a timestamp; data: items, each the timestamps of three kept
-	 * past states] Drop past states from the default window. The middle
-	 * state of an item is dropped if the outer two are still its
+	 * past states] Drop past states early. This works only if
+	 * DEFAULT_WINDOW, not SET_WINDOW, has set the period for keeping them.
+	 * The middle state of an item is dropped if the outer two are still its
 	 * neighbours. 0 stands for the left neighbour of the oldest state. All
 	 * states before `offset` are dropped too -> value = how many items were
-	 * done. A window from SET_WINDOW loses nothing. No session, no seq.
+	 * done. No session, no seq.
 	 */
 	COMMAND_THIN_WINDOW = 223,
 	/*
@@ -532,18 +559,20 @@ enum command_op {
 	COMMAND_UNDO_POINT = 105,
 
 	/*
-	 * [target: a file's extent map, offset, sources, content: one chunk, a
-	 * copy of the sources end to end] Point the file's extents at the copy,
-	 * so that old chunks can be freed (compact.h) -> value = bytes of the
-	 * map that use the copy now. No session, no seq.
+	 * [target: a file's extent map, offset, sources: ranges of old chunks,
+	 * content: one chunk with a copy of those ranges, end to end] Point the
+	 * file's extents at the copy, so that old chunks can be freed
+	 * (compact.h) -> value = bytes of the file that use the copy now. No
+	 * session, no seq.
 	 */
 	COMMAND_COMPACT = 110,
 	/*
 	 * [target: a file's extent map, offset, length, command_after_ns(),
-	 * sources in the order of chunk and chunk_offset, content: one chunk
-	 * with all of them] Point extents at the copy, including those that
-	 * only past states show (relocate.h) -> value = bytes of the copy if it
-	 * is used. No session, no seq.
+	 * sources: ranges of old chunks, sorted by chunk and chunk_offset,
+	 * content: one chunk with a copy of those ranges] Like COMPACT, but
+	 * also points old extents at the copy, which only snapshots or other
+	 * past states use (relocate.h) -> value = the copy's size, if any
+	 * extent uses it. No session, no seq.
 	 */
 	COMMAND_RELOCATE = 180,
 	/*
@@ -553,8 +582,9 @@ enum command_op {
 	COMMAND_ADOPT_BOUNDS = 115,
 
 	/*
-	 * [] From this entry on, snapshots and other kept states are dated by
-	 * the time that users see, not by log timestamps. No session, no seq.
+	 * [] From this entry on, the date of a snapshot or other kept state is
+	 * the time that users see. Before, it is the log entry's internal
+	 * timestamp. No session, no seq.
 	 */
 	COMMAND_DATE_MOMENTS = 125,
 	/*
@@ -575,9 +605,12 @@ enum command_op {
 	/* [data: the invitation's key, then the host's key; node: the new
 	 * node's id, or 0 for a client] NOENT STALE DENIED EXIST */
 	COMMAND_REDEEM = 131,
-	/* [name: a client's name, or empty for all unused invitations of nodes;
-	 * target: a log index] Revoke those that were made up to this index ->
-	 * value = how many. */
+	/*
+	 * [name: a client's name, or empty; target: a log index] With a name,
+	 * remove that client. Without a name, expire all unused invitations for
+	 * nodes. A client or invitation that was made after the index is left
+	 * alone -> value = how many were revoked.
+	 */
 	COMMAND_REVOKE = 132,
 	/*
 	 * [as INVITE; target: the log index that its proposer had applied] Make
@@ -604,8 +637,9 @@ enum command_op {
 	 * 0, make the session's mount the only owner of the directory
 	 * (owners.h). With a token, confirm that the mount is still the owner
 	 * -> value = the token, which identifies this ownership. No seq.
-	 * Errors: NOT_OWNER; LOCKED, with value = the timestamp of the owner's
-	 * last renewal; STALE if the owner has a newer session.
+	 * Errors: NOT_OWNER; LOCKED, with value = the timestamp at which the
+	 * owner last renewed its session; STALE if the owner has a newer
+	 * session.
 	 */
 	COMMAND_OWN = 170,
 
@@ -623,10 +657,13 @@ enum command_op {
 	 * files in a NOTES (a "roll call"). No session.
 	 */
 	COMMAND_CALL_SESSIONS = 211,
-	/* [target: a session, offset: the stamp of its last renewal, or 0 for
-	 * any] End the session, and ban its client for ever -> value = 1 if the
-	 * session had a directory delegation. No session. NOENT; STALE: the
-	 * session was renewed since; EXIST: it is fenced already. */
+	/*
+	 * [target: a session, offset: the timestamp of its last renewal, or 0
+	 * for any] End the session, and ban its client for ever -> value = 1 if
+	 * the session had a directory delegation. No session. NOENT; STALE: the
+	 * session was renewed after `offset`; EXIST: the client is banned
+	 * already.
+	 */
 	COMMAND_FENCE = 212,
 };
 
@@ -645,7 +682,8 @@ enum command_op {
 /* The caller is not in the file's group, so the set-gid bit is cleared. */
 #define COMMAND_ACL_DROP_SGID (1u << 3)
 #define COMMAND_KEEP_SIZE     (1u << 0) /* as FALLOC_FL_KEEP_SIZE */
-#define COMMAND_PUNCH	      (1u << 1) /* as FALLOC_FL_PUNCH_HOLE; + KEEP_SIZE */
+/* As FALLOC_FL_PUNCH_HOLE; it needs KEEP_SIZE too. */
+#define COMMAND_PUNCH	      (1u << 1)
 #define COMMAND_COLLAPSE      (1u << 3) /* as FALLOC_FL_COLLAPSE_RANGE */
 #define COMMAND_ZERO	      (1u << 4) /* as FALLOC_FL_ZERO_RANGE */
 #define COMMAND_INSERT	      (1u << 5) /* as FALLOC_FL_INSERT_RANGE */
@@ -654,16 +692,22 @@ enum command_op {
 #define COMMAND_LOCK_WAIT     (1u << 2)
 /* LOCK_RESET: also take the file's lock delegation, if possible. */
 #define COMMAND_LOCK_BORROWS  (1u << 0)
-/* LOCK_RECLAIM: fail if any other lock was taken on the file meanwhile. */
+/*
+ * LOCK_RECLAIM: fail if anybody has taken any lock on the file since the old
+ * session expired.
+ */
 #define COMMAND_LOCK_UNTOUCHED (1u << 0)
 /* BATCH: end the delegation after the last part. */
 #define COMMAND_HOLD_END      (1u << 0)
-/* LEASE_RETURN: return files of the file delegation. */
+/* LEASE_RETURN: give up the exclusive right (HOLD_FILE) to the listed files. */
 #define COMMAND_HOLD_FILES (1u << 1)
 #define COMMAND_STEP_BACK	 (1u << 0)
 /* BATCH: it comes from a remote client, which is not trusted. */
 #define COMMAND_HOLD_REMOTE	 (1u << 4)
-/* BATCH: its delegation was broken before the batch arrived (lapsed.h). */
+/*
+ * BATCH: the cluster took the client's delegation away by force before this
+ * batch arrived (lapsed.h).
+ */
 #define COMMAND_HOLD_LATE   (1u << 5)
 /* BATCH: its commands may change extended attributes. */
 #define COMMAND_HOLD_XATTRS (1u << 6)
@@ -710,31 +754,36 @@ enum hold_trait {
 	 */
 	HOLD_RESERVING = 1 << 1,
 	/*
-	 * If the cluster breaks the delegation, the delegation "lapses": the
+	 * If the cluster takes the delegation away by force ("breaks" it), the
 	 * client may still send its remaining changes, in "late" batches
 	 * (lapsed.h).
 	 */
 	HOLD_LAPSING = 1 << 2,
 	/*
-	 * The HOLD waits until conflicting leases end. It also takes the
-	 * directories that a program will probably visit next, within the
-	 * limits of command_reach() (hold_dirs.h). The HOLD may name a user,
-	 * and gets ACCESS if that user lacks permission.
+	 * The HOLD waits until other sessions have given up their leases
+	 * (rights to cache) of these inodes. It also takes the directories that
+	 * a program will probably visit next, within the limits of
+	 * command_reach() (hold_dirs.h). The HOLD may name a user, and gets
+	 * ACCESS if that user lacks permission.
 	 */
 	HOLD_TREE = 1 << 3,
-	/* While the command waits, it also recalls the leases of the
-	 * directories that it would take next. */
+	/*
+	 * While the HOLD waits for leases to end, it also asks other sessions
+	 * to return their leases of the directories that it would take next.
+	 */
 	HOLD_WALK = 1 << 4,
 	/*
-	 * Once the delegation is broken, another session's change of any of its
-	 * inodes makes all of the client's remaining batches fail.
+	 * After the cluster has broken the delegation, another session may
+	 * change one of its inodes. With this trait, all of the client's
+	 * remaining batches then fail.
 	 */
 	HOLD_WHOLE = 1 << 5,
 	/* The delegation records the cluster time at which it began. */
 	HOLD_TIMED = 1 << 6,
 	/*
-	 * Once the delegation is broken, changes by other sessions wait for the
-	 * client's remaining batches (guards.h).
+	 * After the cluster has broken the delegation, the client may still
+	 * have changes to send. With this trait, other sessions' changes wait
+	 * for those (guards.h).
 	 */
 	HOLD_GUARDING = 1 << 7,
 };
@@ -771,8 +820,11 @@ struct command_range {
 	uint32_t bytes;
 };
 
-/* The user whose rights decide whether a command may be done: permissions.h. All
- * zero for root, who may do everything; root's commands do not carry it. */
+/*
+ * The user whose rights decide whether a command is allowed (permissions.h).
+ * All zero for root, who may do everything. The encoding of root's commands has
+ * no user.
+ */
 struct command_user {
 	uint32_t uid;
 	uint32_t gid;
@@ -817,13 +869,16 @@ struct command {
 	/* LOCK: follow the rules of Linux, not the old rules in
 	 * common/locktable.h. */
 	bool linux_locks;
-	/* LEASE: writers that already wait for an inode go before this lease
-	 * (leases.h). */
+	/*
+	 * LEASE: if this lease makes a writer wait, no other session gets a new
+	 * lease of the writer's inodes before that writer has had its turn
+	 * (leases.h).
+	 */
 	bool yields;
 	/*
-	 * WRITE_RANGES: the file gets mtime_ns even if the session's file
-	 * delegation has ended. So the file keeps the time that a program has
-	 * already seen (Q4).
+	 * WRITE_RANGES: the file gets mtime_ns even if the session has lost its
+	 * exclusive right to the file (HOLD_FILE). So the file keeps the time
+	 * that a program has already seen (Q4).
 	 */
 	bool keeps_times;
 	/*

@@ -83,8 +83,9 @@ static inline uint64_t command_source_offset(const struct command *command)
 }
 
 /*
- * RELOCATE: a timestamp that says where to continue. Of the first extent in its
- * range, the command skips the old versions (undo records) up to this time.
+ * RELOCATE: a timestamp that says where the previous command stopped. Snapshots
+ * may keep many old versions of one extent. For the first extent in its range,
+ * the command skips the versions up to this time.
  */
 static inline void command_set_after_ns(struct command *command,
 					int64_t after_ns)
@@ -103,15 +104,17 @@ static inline bool command_is_removal(enum command_op op)
 }
 
 /*
- * Limits the further directories that a HOLD with the trait HOLD_TREE may add
- * to a delegation.
+ * A HOLD with the trait HOLD_TREE adds a directory to a delegation, and may add
+ * further directories. This struct limits which further directories it takes.
  */
 struct command_reach {
 	/* How far the command reaches: 0 for only the directory, 1 for its
 	 * subtree, 2 for its parent's subtree, and so on. */
 	uint32_t levels;
-	/* The most names that the directory may have. A value below
-	 * DELEGATIONS_DIR_MAX counts as that constant. */
+	/*
+	 * The directory is taken only if it has at most this many names. A
+	 * value below DELEGATIONS_DIR_MAX counts as that constant.
+	 */
 	uint32_t names_max;
 	/* Further directories are taken only from the subtree of this inode. */
 	uint64_t root;

@@ -12,8 +12,10 @@
 #include "storaged/core/tree/rename.h"
 #include "storaged/core/tree/xattr.h"
 
-/* Numbers that the client's copy assigns begin here, so that they never equal a
- * number of the cluster. */
+/*
+ * The client's copy of the state assigns numbers, as for extent maps, from this
+ * value on. So they never equal a number that the cluster assigns.
+ */
 #define OWN_NUMBERS (UINT64_C(1) << 62)
 
 static enum rfs_err run(struct apply *a)

@@ -34,9 +34,10 @@
 #define MACHINE_NAMES_MAX    2u
 #define MACHINE_DIRS_MAX     2u
 /*
- * A cookie is a name's position in a directory listing. Its bits below this one
- * come from the log index that made the name. The bits from this one on number
- * the command within a batch.
+ * A cookie is a name's position in a directory listing. Its low
+ * MACHINE_PART_SHIFT bits come from the index of the log entry that made the
+ * name. If that entry is a batch of commands, the higher bits tell which
+ * command made the name.
  */
 #define MACHINE_PART_SHIFT 48
 #define MACHINE_INDEX_MASK ((UINT64_C(1) << MACHINE_PART_SHIFT) - 1)
@@ -102,15 +103,16 @@ struct machine_result {
 	int64_t ts_ns;
 	/*
 	 * ts_ns converted to the time that users see. For a repeated command,
-	 * the conversion uses the present offset between the two clocks.
+	 * the conversion uses the offset that holds now, not that of the first
+	 * answer.
 	 */
 	int64_t time_ns;
 	enum machine_wait wait;
 	/*
-	 * A session that may have unsent changes. With the error HELD, the
-	 * command waits for those changes (guards.h). For SNAPSHOT, the
-	 * snapshot may lack them. 0 if there is no such session, and for a
-	 * repeated command.
+	 * Another session that may have changes that it has not sent yet. With
+	 * the error HELD, this command waits for those changes (guards.h). For
+	 * SNAPSHOT, the snapshot may lack them. 0 if there is no such session,
+	 * and for a repeated command.
 	 */
 	uint64_t holder;
 	bool duplicate;
@@ -123,9 +125,11 @@ struct machine_result {
 	 * command.
 	 */
 	uint64_t previous_version;
-	/* With NO_SESSION: the last log index of the ended session
-	 * (session/expired.h), or 0 if unknown. A nonzero value proves that
-	 * this command never took effect. */
+	/*
+	 * Set with the error NO_SESSION: the log index of the last command of
+	 * the expired session (session/expired.h), or 0 if unknown. A nonzero
+	 * value proves that this command never took effect.
+	 */
 	uint64_t expired_index;
 	/* The attributes of the directories whose names changed, after the
 	 * change. A repeated command has none. */
@@ -226,21 +230,24 @@ struct machine_effects {
 	/* The range that this entry has compacted. */
 	struct machine_range rewritten;
 	/*
-	 * Bytes of chunks that this entry has stopped using, while other parts
-	 * of those chunks may still be in use.
+	 * Bytes of chunks that became unused through this entry. Other parts of
+	 * those chunks may still be in use.
 	 */
 	uint64_t loosened_bytes;
 
-	/* The first id and the length of a range of chunk ids that has expired.
-	 * Those of its chunks that query_chunk() does not know may be deleted,
-	 * like the chunks in `freed`. */
+	/*
+	 * The first id and the length of a range of chunk ids that has expired.
+	 * A chunk of that range may be deleted if query_chunk() does not know
+	 * it. As for `freed`, wait for a durable checkpoint first.
+	 */
 	uint64_t expired_chunk;
 	uint64_t expired_count;
 
 	/*
-	 * The file for which a waiting lock was granted, or whose lock
-	 * delegation must be returned; 0 if there is none. The caller tells the
-	 * sessions concerned.
+	 * The file whose locks need attention; 0 if there is none. Either a
+	 * waiting lock was granted, or a session must return its right to
+	 * manage the file's locks alone. The caller tells the sessions
+	 * concerned.
 	 */
 	uint64_t locks_ino;
 

@@ -123,8 +123,8 @@ bool op_has_version(enum command_op op, uint8_t version);
 
 /*
  * One of the encodings of COMMAND_HOLD, which takes a directory delegation. The
- * encoded command has no field for its hold_traits. Its op number and its
- * format version together stand for them.
+ * command's optional features, hold_traits, are not encoded as a field. Instead
+ * each set of features has its own pair of op number and format version.
  */
 struct hold_form {
 	uint32_t number; /* the op number in the image */

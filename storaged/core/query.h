@@ -41,10 +41,10 @@ struct query_state {
 	uint64_t session_count;
 	/*
 	 * Number of items of cleanup that are left, such as deleted files whose
-	 * records are not all removed. All unlinked inodes that wait for
-	 * cleanup count as one. Each entry removes a few records, and a NOOP
-	 * removes many more. So an idle leader may propose COMMAND_NOOP while
-	 * this is not 0.
+	 * records are not all removed. The unlinked inodes that wait for
+	 * cleanup together count as one item. Each log entry removes a few
+	 * records, and a NOOP removes many more. So an idle leader may propose
+	 * COMMAND_NOOP while this is not 0.
 	 */
 	uint64_t trash_count;
 	/*
@@ -182,19 +182,19 @@ RFS_MUST_USE enum rfs_err query_session(struct kv *kv, uint64_t session,
 					struct query_session *answer);
 
 /*
- * A tracking session opens files without telling the cluster, and instead
- * acknowledges each file that loses its last name (orphan_acks.h). Gets the log
- * index up to which the session has done so. Returns NOENT for any other kind
- * of session.
+ * Some sessions open files without telling the cluster. When a file loses its
+ * last name, such a session must say whether it has the file open
+ * (orphan_acks.h). Gets the log index up to which the session has done so.
+ * Returns NOENT for any other kind of session.
  */
 RFS_MUST_USE enum rfs_err query_settled(struct kv *kv, uint64_t session,
 					uint64_t *index);
 
 /*
- * query_orphans() lists the inodes that lost their last name after log index
- * `after`, in the order of that index. It lists only those that are kept
+ * query_orphans() lists inodes that have lost their last name, but are kept
  * because some session has not yet said whether it has them open
- * (orphan_acks.h).
+ * (orphan_acks.h). It lists those that lost the name after the log index
+ * `after`, in log order.
  */
 struct query_orphan {
 	uint64_t index; /* the entry that removed its last name */

@@ -28,17 +28,20 @@ struct volume_record {
 	 * empty. */
 	char source_id[VOLUME_ID_BYTES];
 	enum volume_kind source_kind;
-	/* The existing directory that serves as the volume; "" if the volume
-	 * has its own directory. */
+	/*
+	 * If the volume was made from a directory that existed before, the path
+	 * of that directory. "" if a new directory was created for the volume.
+	 */
 	char existing[VOLUME_PATH_BYTES];
 	char options[VOLUME_OPTIONS_BYTES]; /* for the mount */
 	int64_t created_ns;		    /* since the epoch */
 	/* Only for a snapshot: the quota of a volume that is made from it. */
 	uint64_t bytes, files;
 	/*
-	 * If not "", this snapshot is a "cut": its point in time is fixed, but
-	 * its data is not copied yet. The value is a random token. It names the
-	 * snapshot of the whole file system from which the data will be copied.
+	 * Set only for a volume snapshot whose data is not copied yet (a
+	 * "cut"); otherwise "". Meanwhile a snapshot of the whole file system
+	 * keeps that data. This random token is part of the file system
+	 * snapshot's name.
 	 */
 	char cut[VOLUME_TOKEN_BYTES];
 };
@@ -64,8 +67,8 @@ struct volume_spec {
 	enum volume_kind kind;
 	const char *name; /* any text of 1 to 128 bytes */
 	/*
-	 * The wanted quota. If it is 0, a copy gets the quota of its source,
-	 * and any other volume gets bytes_most.
+	 * The wanted quota. If it is 0, a copy of a volume or snapshot gets the
+	 * quota of its source, and a new, empty volume gets bytes_most.
 	 */
 	uint64_t bytes, files;
 	/*
@@ -120,10 +123,10 @@ const char *volume_spec_conflict(const struct volume_spec *spec,
 				 const struct volume *volume);
 
 /*
- * Writes the record as lines of key=value, and returns the length. If
- * record->cut is set, the text is marked as format 2. Drivers of release 0.10
- * then refuse it; otherwise they would take the snapshot, which has no data
- * yet, for a deleted one.
+ * Writes the record as lines of key=value, and returns the length. A snapshot
+ * whose data is not copied yet (record->cut) is marked as format 2, which
+ * drivers of release 0.10 refuse. Without the mark, they would see no data and
+ * treat the snapshot as deleted.
  */
 size_t volume_record_format(const struct volume_record *record,
 			    char text[VOLUME_RECORD_BYTES]);

@@ -45,9 +45,12 @@ struct invitation {
 	size_t client_bytes; /* length of the client's name; 0 for a node */
 };
 
-/* Applies COMMAND_INVITE or COMMAND_INVITE_EVICTING. Returns EXIST if a client
- * of that name has joined, FULL if there are too many invitations or clients,
- * and BUSY if the command is too old. */
+/*
+ * Applies COMMAND_INVITE or COMMAND_INVITE_EVICTING. Returns EXIST if a client
+ * of that name has joined, and FULL if there are too many invitations or
+ * clients. Returns BUSY if too many invitations were made since this command
+ * was proposed.
+ */
 enum rfs_err invitations_make(struct apply *a);
 /* Applies COMMAND_REDEEM. Returns the errors of invitations_judge(), or INVALID
  * if a client redeems a node's invitation or a node redeems a client's. */

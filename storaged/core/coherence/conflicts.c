@@ -137,7 +137,8 @@ static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 
 /*
  * Adds a command that creates a name. If the name exists already, the command
- * at most opens (pins) the file. No read shows that, so the name is not added.
+ * fails or only opens the file. No read can notice that, so the name is not
+ * added to the set.
  */
 static void touch_made(struct conflicts *limbo, struct kv *kv)
 {
@@ -177,10 +178,12 @@ static void touch_put(struct conflicts *limbo, struct kv *kv)
 	touch_caps(limbo, kv, ino);
 }
 
-/* Touches the bytes [from, to) and the file's size. If the file ends before
- * `from`, the gap becomes zeros and is touched too. An earlier command of the
- * set may move the end, but that command touches the bytes from there on
- * itself. */
+/*
+ * Adds the bytes [from, to) and the file's size to the set. If the file ends
+ * before `from`, the gap becomes zeros and is added too. An earlier command of
+ * the set may change the file's size, but that command has itself added the
+ * affected bytes.
+ */
 static void touch_content(struct conflicts *limbo, struct kv *kv, uint64_t from,
 			  uint64_t to)
 {
@@ -191,7 +194,7 @@ static void touch_content(struct conflicts *limbo, struct kv *kv, uint64_t from,
 	if (err == RFS_ERR_OK && inode.size_bytes < from)
 		from = inode.size_bytes;
 	else if (err != RFS_ERR_OK)
-		from = 0; /* a new inode, which `makes` covers */
+		from = 0; /* The inode is new; limbo->makes covers it. */
 	touch_caps(limbo, kv, ino);
 	touch_bytes(limbo, ino, TOUCH_STAT | TOUCH_DATA, from, to);
 }
@@ -237,9 +240,9 @@ static void touch_released(struct conflicts *limbo, struct kv *kv)
 static void touch_all_of(struct conflicts *limbo, struct kv *kv);
 
 /*
- * Adds each command of a batch to the set. The batch's new inodes are added one
- * by one. Their numbers were reserved earlier and lie below next_ino, so
- * `makes` does not cover them.
+ * Adds each command of a batch to the set. limbo->makes covers only new inodes
+ * with numbers from next_ino on. A batch uses lower numbers, which were
+ * reserved earlier, so its new inodes are added one by one.
  */
 static void touch_parts(struct conflicts *limbo, struct kv *kv)
 {
@@ -407,8 +410,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LEASE_RETURN:
 	case COMMAND_LEASE_BREAK:
 		/*
-		 * No read here shows sessions, chunk id ranges, open files or
-		 * locks.
+		 * These commands change only sessions, ranges of chunk ids,
+		 * open files or locks. The reads that this module checks show
+		 * none of those.
 		 */
 		return;
 	case COMMAND_DATE_MOMENTS:

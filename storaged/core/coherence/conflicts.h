@@ -49,9 +49,12 @@ void conflicts_begin(struct conflicts *limbo, struct kv *kv);
 void conflicts_add(struct conflicts *limbo, struct kv *kv, struct bytes image);
 void conflicts_end(struct conflicts *limbo);
 
-/* Calls `touched` with the hash (common/treehash.h) of each name and each
- * existing inode that the commands may change. New inodes and deleted orphans
- * are left out. Returns false if anything at all may change. */
+/*
+ * Calls `touched` with the hash (common/treehash.h) of each name and each
+ * existing inode that the commands may change. It leaves out new inodes, and
+ * the deletion of inodes that have no name. Returns false if anything at all
+ * may change.
+ */
 bool conflicts_each(const struct conflicts *limbo,
 		    void (*touched)(void *ctx, uint64_t hash), void *ctx);
 
@@ -87,11 +90,13 @@ struct conflicts_query {
 	uint32_t count;
 };
 
-/* Returns true if the answer to the query may depend on whether a command of
+/*
+ * Returns true if the answer to the query may depend on whether a command of
  * the set is committed. False guarantees that it does not.
  *
- * kv is a transaction on the state that would give the answer, with the same
- * limits as for conflicts_begin(). conflicts_end() must have been called.
+ * kv is a transaction on the state that would give the answer. That must be the
+ * state before the set's first command, or after some of its commands.
+ * conflicts_end() must have been called.
  */
 bool conflicts_may_change(const struct conflicts *limbo, struct kv *kv,
 			  const struct conflicts_query *query);

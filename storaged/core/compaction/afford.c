@@ -25,18 +25,18 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 		const struct afford_node *node = &nodes[i];
 
 		/*
-		 * Allow only rewrites that free space. A silent or full node
-		 * would miss the new chunk, and a node with a running backup
-		 * would keep both chunks.
+		 * Allow only rewrites that free space. A node that is full or
+		 * does not answer would not get the new chunk. A node with a
+		 * running backup would keep both the old and the new chunk.
 		 */
 		if (!node->answers || node->disk_full || node->keeps_freed)
 			least = MAX(least, WASTE_DEAD);
 		if (!node->answers)
 			continue;
 		/*
-		 * A running backup reads freed chunks on this node. If the disk
-		 * became full, those chunks would be deleted, so allow no
-		 * rewrite.
+		 * This node keeps freed chunks because a running backup still
+		 * reads them. If its disk became full, those chunks would be
+		 * deleted. So allow no rewrite.
 		 */
 		if (node->keeps_freed &&
 		    node->free_bytes < VIEW_RESERVES * reserve_bytes)
@@ -52,9 +52,10 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 }
 
 /*
- * A range whose chunks are mostly unused (WASTE_HOLLOW) is cheap to copy, and
- * clients can produce such ranges with little work. So its rewrite does not
- * pause for clients. Otherwise they could fill the disk despite a quota.
+ * A range whose chunks are mostly unused (WASTE_HOLLOW) is cheap to copy.
+ * Clients can produce such ranges with little work, and could so fill the disk
+ * despite a quota. Therefore compaction does not pause after such a rewrite to
+ * leave time for clients.
  */
 bool afford_hurries(const struct waste_plan *plan)
 {

@@ -29,8 +29,10 @@ struct afford_node {
 enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 			     bool has_room, uint64_t reserve_bytes);
 
-/* Returns true if clients make waste faster than compaction removes it.
- * Compaction must then not pause for them. */
+/*
+ * Returns true if clients leave unused bytes in chunks faster than compaction
+ * frees them. Compaction must then not pause to leave time for clients.
+ */
 bool afford_hurries(const struct waste_plan *plan);
 
 /* Returns how long to pause after a rewrite that took took_ns. `demanded` is

@@ -21,24 +21,29 @@
 #define BUSY_SLOTS    1024u
 
 /*
- * A changed area of a file is examined sooner, after AGENDA_HURRY_NS, once this
- * many windows' worth of its chunk data has become unused.
+ * An area of a file is examined sooner, after AGENDA_HURRY_NS, if much of its
+ * chunk data has become unused. The threshold is this many times the size of a
+ * window, the file range that compaction examines at a time.
  */
 #define HURRY_WINDOWS 4u
 
 /*
- * Limits how fast file ranges that share chunks with others are examined again.
- * For each byte of chunk data that becomes unused, SHARED_PACE bytes of such
- * ranges are examined. So their undetected waste is at most about 1/SHARED_PACE
- * of their size.
+ * A file range that shares chunks with others can get unused bytes without
+ * being changed itself. So such ranges are examined again in rotation. For each
+ * byte of chunk data that becomes unused anywhere, SHARED_PACE bytes of them
+ * are examined. Their undetected waste is then at most about 1/SHARED_PACE of
+ * their size.
  */
 #define SHARED_PACE	  16u
-/* Examining one range is charged as this many bytes, on top of its data. */
+/*
+ * For that limit, examining one range costs this many bytes plus the size of
+ * the range's data.
+ */
 #define SHARED_LOOK_BYTES (8 * KIB)
 /*
- * When any chunk data becomes unused, this amount is added to the count of such
- * bytes, so that small losses also cause a search. That happens at most once in
- * AGENDA_QUIET_NS.
+ * When any chunk data becomes unused, the count of unused bytes is raised by
+ * this extra amount. So even a small loss causes ranges with shared chunks to
+ * be examined. The amount is added at most once in AGENDA_QUIET_NS.
  */
 #define SHARED_LOSS_MIN_BYTES (256 * KIB)
 
@@ -62,19 +67,25 @@ struct area {
 	bool was_rewritten;
 	/* when the area was added, or its last pass began */
 	int64_t since_ns;
-	/* when the area counts as quiet, unless it changes again */
+	/*
+	 * The time from which the area counts as quiet (no longer changing),
+	 * unless it changes again.
+	 */
 	int64_t quiet_ns;
 	int64_t check_ns;
 };
 
 /*
- * Indexes into agenda.backlogs, the sets of file ranges ("windows") whose
- * compaction is postponed. A window whose urgency is known waits in the set
- * with the number of its enum waste_need.
+ * Indexes into agenda.backlogs. A backlog is a set of file ranges ("windows")
+ * whose compaction is postponed. If a window's urgency is known, its enum
+ * waste_need is the index of its backlog.
  */
 enum {
 	BACKLOG_SHARED = WASTE_NONE,
-	/* Windows that were not examined; they may have the highest need. */
+	/*
+	 * Windows that were not examined yet. They get the highest urgency,
+	 * because they may need it.
+	 */
 	BACKLOG_UNKNOWN = WASTE_HOLLOW,
 	/* Only agenda_decode() adds windows to this backlog. */
 	BACKLOG_RELOCATE = WASTE_NEEDS,
@@ -121,14 +132,20 @@ struct agenda {
 
 	struct backlog backlogs[BACKLOGS];
 	/*
-	 * BACKLOG_SHARED is examined in rounds. After this many more rounds,
-	 * each of its windows has been examined since chunk data last became
-	 * unused.
+	 * BACKLOG_SHARED, the file ranges that share chunks, is examined in
+	 * rounds. This is the number of rounds that are still needed, so that
+	 * each range is examined once after chunk data last became unused.
 	 */
 	uint32_t shared_rounds;
-	/* Bytes of BACKLOG_SHARED that may still be examined. */
+	/*
+	 * How many more bytes of the ranges in BACKLOG_SHARED may be examined;
+	 * see SHARED_PACE.
+	 */
 	int64_t shared_credit_bytes;
-	/* The earliest time to add SHARED_LOSS_MIN_BYTES again. */
+	/*
+	 * The earliest time at which SHARED_LOSS_MIN_BYTES may raise
+	 * shared_credit_bytes again.
+	 */
 	int64_t shared_grant_ns;
 	/*
 	 * Rewrites that only join extents (WASTE_SEAMS) are limited by a token
@@ -178,8 +195,9 @@ static void put_off(struct agenda *agenda, uint32_t kind,
 	struct backlog *backlog = &agenda->backlogs[kind];
 
 	/*
-	 * An empty backlog starts its next round at the beginning. Its last
-	 * round may have ended without end_round(), which resets `next`.
+	 * The backlog is empty, so let its next round start at its first
+	 * window. end_round() normally resets `next`, but it is not called if
+	 * the backlog becomes empty during a round.
 	 */
 	if (backlog->set.count == 0 && kind != BACKLOG_SHARED)
 		backlog->next = (struct window_id){0, 0};
@@ -365,8 +383,9 @@ static bool has_allowance(const struct agenda *agenda, int64_t now_ns)
 }
 
 /*
- * Returns true if the backlog is not empty, and its postponed windows may be
- * examined at present. A pause of the backlog is not considered.
+ * Returns true if this backlog has postponed file ranges, and compaction is
+ * allowed to examine them at present. The backlog's pause (rests_ns) is ignored
+ * here.
  */
 static bool is_open(const struct agenda *agenda, uint32_t kind)
 {

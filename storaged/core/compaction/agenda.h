@@ -26,7 +26,10 @@
 #include "common/units.h"
 #include "storaged/core/compaction/waste.h"
 
-/* The most changed areas that are tracked. An area is 64 adjacent windows. */
+/*
+ * The most changed areas that are tracked. An area consists of 64 adjacent
+ * windows, the file ranges that compaction examines at a time.
+ */
 #define AGENDA_AREAS_MAX 16384u
 #define AGENDA_QUIET_NS	 (10 * NS_PER_SEC)
 #define AGENDA_BUSY_NS	 (30 * NS_PER_SEC)
@@ -86,8 +89,8 @@ void agenda_failed(struct agenda *agenda, const struct waste_plan *plan,
 		   int64_t now_ns);
 
 /*
- * Returns true if some rewrites are postponed until agenda_allow() allows a
- * lower urgency.
+ * Returns true if some rewrites are postponed because agenda_allow() has
+ * allowed only more urgent ones.
  */
 bool agenda_has_postponed(const struct agenda *agenda);
 

@@ -18,17 +18,17 @@ struct mover {
 	uint64_t map;
 	uint32_t looks_left;
 	/*
-	 * An extent in the new chunk that is still growing, and is not yet
-	 * written to the file's extent map.
+	 * An extent that points into the new chunk. Adjacent moved ranges are
+	 * appended to it, and only then is it written to the file's extent map.
 	 */
 	struct chunkmap_extent run;
 };
 
 /*
- * Undo records keep the old values of an extent, for snapshots. Returns the
- * timestamp of the last undo record of the extent that ends at `end`; later
- * snapshots show the present extent. Returns 0 if there is no undo record, and
- * -1 if there are too many to search.
+ * Undo records keep the old values of an extent, for snapshots. This function
+ * looks at the extent that ends at `end`, and returns the timestamp of its last
+ * undo record. Snapshots after that time show the present extent. Returns 0 if
+ * there is no undo record, and -1 if there are too many to search.
  */
 static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 {
@@ -130,8 +130,9 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 }
 
 /*
- * Points the bytes of the file that still refer to `source` at `copy`. Both
- * describe the same range of the file, in the old chunk and in the new one.
+ * `source` and `copy` describe the same range of the file, in the old chunk and
+ * in the new one. Changes the file's extents to point at `copy`, wherever they
+ * still point at `source`.
  */
 static void move_source(struct mover *m, const struct chunkmap_extent *source,
 			const struct chunkmap_extent *copy)

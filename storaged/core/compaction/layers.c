@@ -18,9 +18,9 @@
 #define NEIGHBOURS_MAX (LAYERS_VERSIONS_MAX / 2)
 #define ITEMS_MAX      (LAYERS_VERSIONS_MAX + 2 * NEIGHBOURS_MAX)
 /*
- * The most extents, old or present, that one plan moves. It stays below the
- * command's limit, because writers may add extents before the command is
- * applied.
+ * The most extents, old or present, that one planned rewrite moves. It is below
+ * the limit of COMMAND_RELOCATE, because writers may add extents before that
+ * command is applied.
  */
 #define MOVES_MAX (RELOCATE_MOVES_MAX - RELOCATE_MOVES_MAX / 8)
 
@@ -57,7 +57,8 @@ struct run {
 	uint32_t count; /* number of old and present extents in the run */
 	uint32_t traits;
 	/*
-	 * identifies the file ranges that the run reaches into; see border_of()
+	 * Identifies the windows (aligned file ranges) that the run touches;
+	 * see border_of().
 	 */
 	uint64_t border;
 };
@@ -66,7 +67,8 @@ enum layer { LAYER_BASE, LAYER_ABOVE, LAYER_OTHER };
 
 /*
  * The sets of runs (ranges of chunks) that may be copied into a new chunk, in
- * order of preference. GROUP_BASE has the runs of the oldest kept state.
+ * order of preference. GROUP_BASE has the runs that the oldest kept state of
+ * the file uses.
  */
 enum group {
 	GROUP_BASE,
@@ -87,9 +89,9 @@ struct look {
 	struct chunkmap_extent last;
 	uint32_t joinable_count;
 	/*
-	 * The number of `items` that end in the examined range. They come first
-	 * in the array, until extents from outside the range are added and all
-	 * are sorted.
+	 * The number of `items` that end in the examined range. At first they
+	 * are at the start of the array. That changes when extents from outside
+	 * the range are added and the array is sorted.
 	 */
 	uint32_t own_count;
 	uint32_t item_count;
@@ -169,9 +171,9 @@ static void collect_own(struct look *l)
 }
 
 /*
- * Collects old and present extents outside the examined range, up to the file
- * offset `to`, if they share a chunk with the range. Returns false if it
- * stopped early, after NEIGHBOURS_MAX extents.
+ * Collects the old and present extents that lie outside the examined range but
+ * use one of its chunks. The search goes up to the file offset `to`. Returns
+ * false if it stopped early, after NEIGHBOURS_MAX extents.
  */
 static bool collect_until(struct look *l, uint64_t to)
 {
@@ -235,9 +237,10 @@ static void collect_neighbours(struct look *l)
 	}
 	collect_until(l, to);
 	/*
-	 * Use the extents before the range only if all of them were collected.
-	 * COMMAND_RELOCATE reads a limited number of extents, and could not
-	 * cross a longer stretch.
+	 * Use the extents before the examined range only if there are few
+	 * enough to collect them all. COMMAND_RELOCATE reads a limited number
+	 * of extents, so with more of them it would stop before it reaches the
+	 * range.
 	 */
 	if (from < range.from && l->query->after_ns == 0) {
 		const uint32_t count = l->item_count;
@@ -294,11 +297,13 @@ static struct run make_run(const struct item *items, uint32_t count,
 }
 
 /*
- * Compaction examines a file in aligned windows, and a run of extents may reach
- * into several. Returns a number that identifies the windows that this run
- * touches, or 0 if no other query sees the run. Only runs with the same number
- * are copied into one chunk. Otherwise two windows could take a run out of each
- * other's chunk for ever.
+ * Compaction examines a file in aligned ranges called windows. A run, a range
+ * of a chunk that extents use, may belong to several windows. Returns a number
+ * that identifies the run's windows, or 0 if the run concerns only the examined
+ * range.
+ *
+ * Only runs with the same number are copied into one chunk. Otherwise the
+ * rewrites of two windows could move a run back and forth for ever.
  */
 static uint64_t border_of(const struct look *l, const struct run *run)
 {
@@ -313,8 +318,9 @@ static uint64_t border_of(const struct look *l, const struct run *run)
 }
 
 /*
- * Joins the items, which all use one chunk, into runs. Adds those runs to
- * l->runs that compaction may move.
+ * All `items` are extents that use the same chunk. Joins them into runs, which
+ * are contiguous ranges of that chunk. The runs that compaction may move are
+ * added to l->runs.
  */
 static void add_runs(struct look *l, const struct item *items, uint32_t count,
 		     const struct query_chunk *record)
@@ -407,9 +413,10 @@ static bool is_in(const struct look *l, const struct run *run, enum group group)
 }
 
 /*
- * Returns true if the two runs are adjacent in the present file, but not in one
- * chunk. Such a "seam" between old extents does not count, because it
- * disappears when the past states expire.
+ * Returns true if the two runs (ranges of chunks) are adjacent in the present
+ * file, but their data is not contiguous in one chunk. Such a "seam" counts
+ * only between present extents. A seam between old extents disappears anyway
+ * when the past states expire.
  */
 static bool has_seam(const struct run *left, const struct run *right)
 {
@@ -421,8 +428,11 @@ static bool has_seam(const struct run *left, const struct run *right)
 		a->chunk_offset + a->length != b->chunk_offset);
 }
 
-/* Sums up the group's runs from index `at` on, as many as fit one command.
- * Returns the index at which the next batch begins. */
+/*
+ * Computes *sum for one batch: the group's runs (ranges of chunks) from
+ * l->runs[at] on, as many as fit into one command. Returns the index at which
+ * the next batch begins.
+ */
 static uint32_t sum_batch(const struct look *l, enum group group, uint32_t at,
 			  struct plan_sum *sum)
 {
@@ -461,8 +471,9 @@ static enum waste_need need_of(const struct look *l, enum group group,
 	enum waste_need need = plan_dead_need(sum);
 
 	/*
-	 * If the whole window has few unused bytes, a few runs in mostly unused
-	 * chunks are not worth a log entry.
+	 * If the examined file range as a whole has few unused bytes, it is not
+	 * worth a log entry to copy a small part of it out of mostly unused
+	 * chunks.
 	 */
 	if (of_all < WASTE_DEAD)
 		need = MIN(need, of_all);
@@ -471,8 +482,9 @@ static enum waste_need need_of(const struct look *l, enum group group,
 	if (group != GROUP_ABOVE)
 		return need;
 	/*
-	 * If the oldest kept state has extents here, the range stays split into
-	 * several extents anyway. So a few splits do not justify a rewrite.
+	 * The data of the oldest kept state is copied separately from later
+	 * writes. If the range has such data, it stays split into several
+	 * extents anyway. So a few splits do not justify a rewrite.
 	 */
 	return of_seams == WASTE_SEAMS && layer_of(&l->runs[0]) == LAYER_BASE
 		       ? WASTE_NONE
@@ -499,9 +511,9 @@ static void plan_batch(struct look *l, enum group group, uint32_t first,
 }
 
 /*
- * Splits the group's runs into batches that each fit one command, and puts the
- * most urgent batch into l->plan. The search stops once the plan's urgency is
- * at least `enough`.
+ * Splits the group's runs (ranges of chunks to copy) into batches that each fit
+ * one command. Puts the most urgent batch into l->plan. The search stops once
+ * the plan's urgency is at least `enough`.
  */
 static void choose_from(struct look *l, enum group group,
 			enum waste_need enough)

@@ -9,8 +9,8 @@
 #include "storaged/core/command_fields.h"
 
 /*
- * A range counts as fragmented (WASTE_CRUMBS) only if it had at least one write
- * per this many bytes.
+ * A range counts as fragmented (WASTE_CRUMBS) only if the writes that made it
+ * had at most this size on average.
  */
 #define CRUMBS_BYTES 16384u
 /*

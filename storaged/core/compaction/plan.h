@@ -13,18 +13,25 @@
 #define WASTE_DEAD_MIN_BYTES 512u
 #define WASTE_DEAD_SHARE     8u
 /*
- * While a file keeps changing, its chunk files may have one unused byte per
- * WASTE_BUSY_SHARE used ones. So a rewrite copies at most that many bytes to
- * free one. Small chunks that share a file (a pack) keep the stricter
- * WASTE_DEAD_SHARE, because a pack has unused bytes of its own.
+ * While a file keeps changing, its large chunks may have one unused byte for
+ * every WASTE_BUSY_SHARE used bytes. So a rewrite copies at most
+ * WASTE_BUSY_SHARE bytes for each byte that it frees. Small chunks are stored
+ * together in files called packs, which waste some space themselves. For small
+ * chunks, the stricter WASTE_DEAD_SHARE therefore always applies.
  */
 #define WASTE_BUSY_SHARE 4u
 
-/* the fewest boundaries between adjacent extents for WASTE_CRUMBS */
+/*
+ * A range counts as fragmented (WASTE_CRUMBS) only if it has at least this many
+ * boundaries between adjacent extents.
+ */
 #define WASTE_CRUMBS_MIN 16u
 
-/* The size of the longest encoded list of sources, and the largest copy that
- * fits into an entry beside that list. */
+/*
+ * WASTE_IMAGE_BYTES is the size of the longest encoded list of copied ranges in
+ * a compaction command. WASTE_INLINE_MAX_BYTES is the most data that fits into
+ * the log entry beside that list.
+ */
 #define WASTE_IMAGE_BYTES      (COMMAND_SOURCES_MAX * COMMAND_SOURCE_BYTES)
 #define WASTE_INLINE_MAX_BYTES (COMMAND_INLINE_MAX_BYTES - WASTE_IMAGE_BYTES)
 
@@ -46,8 +53,8 @@ enum waste_need {
 struct waste_query {
 	struct machine_range range;
 	/*
-	 * Old versions of the range's first extent are skipped up to this
-	 * timestamp; see versions_begin().
+	 * Snapshots may keep old versions of the range's first extent. The
+	 * versions up to this timestamp are skipped; see versions_begin().
 	 */
 	int64_t after_ns;
 	/*
@@ -67,15 +74,19 @@ struct waste_plan {
 	enum waste_need need;
 	/* Live bytes in the range, including those that are not copied. */
 	uint64_t seen_bytes;
-	/* The chunks' unused bytes are well above their limit. */
+	/*
+	 * The range's chunks have far more unused bytes than allowed, so
+	 * compaction is not keeping up.
+	 */
 	bool is_behind;
 	/*
-	 * The range shares chunks, so a change elsewhere can leave waste here.
+	 * Other file ranges use the same chunks. A change of those ranges can
+	 * leave unused bytes in this range's chunks.
 	 */
 	bool is_shared;
 	/*
-	 * No rewrite now: later log entries still finish a change of the file's
-	 * extents.
+	 * The range cannot be rewritten now, because an earlier change of the
+	 * file's extents is still unfinished.
 	 */
 	bool is_deferred;
 
@@ -99,8 +110,9 @@ struct plan_sum {
 	 */
 	uint64_t packed_bytes;
 	/*
-	 * Unused bytes of the ranges' chunks. Each range is charged in
-	 * proportion to its length.
+	 * Unused bytes in the ranges' chunks. A chunk's unused bytes are
+	 * divided among the ranges that use the chunk, in proportion to their
+	 * lengths.
 	 */
 	uint64_t dead_bytes;
 	uint32_t seams; /* places where two ranges meet without a hole */

@@ -18,12 +18,14 @@
  * past states ("moments") with a timestamp in that period show this extent.
  */
 struct version {
-	/* extent.chunk is 0 if no extent ended at this offset in those
-	 * moments. */
+	/*
+	 * extent.chunk is 0 if the file had no extent with this end offset
+	 * during that period.
+	 */
 	struct chunkmap_extent extent;
 	/*
-	 * -1 if unknown, because the walk skipped the previous version of this
-	 * extent
+	 * Start of the period. It is -1 if unknown, because the walk has
+	 * skipped the previous version of this extent.
 	 */
 	int64_t after_ns;
 	int64_t until_ns;
@@ -38,9 +40,11 @@ struct versions {
 	struct version saved, present;
 };
 
-/* Begins a walk at the extents that end after `offset`. For the extent that
- * ends at offset + 1, the undo records with stamps up to after_ns are
- * skipped. */
+/*
+ * Begins a walk at the extents that end after `offset`. after_ns lets a walk
+ * continue within the old versions of one extent. If an extent ends at offset +
+ * 1, its versions with timestamps up to after_ns are skipped.
+ */
 void versions_begin(struct versions *walk, struct kv *kv, uint64_t map,
 		    uint64_t offset, int64_t after_ns);
 

@@ -116,9 +116,9 @@ static void count_between(struct look *l, uint64_t from, uint64_t to)
 }
 
 /*
- * Counts the extents outside the window that use the window's chunks. They are
- * most likely at the file offsets where a chunk was first written, so the
- * search covers those offsets.
+ * Counts the extents that lie outside the examined file range (the window) but
+ * use one of its chunks. They are most likely at the file offsets where a chunk
+ * was first written, so the search covers those offsets.
  */
 static void count_neighbours(struct look *l)
 {
@@ -259,9 +259,9 @@ static bool has_undo(const struct look *l, uint64_t first_end,
 }
 
 /*
- * Plans a COMMAND_COMPACT, which moves only present extents. Returns false if
- * kept past states would prevent that command from splitting or freeing some
- * extent, or if kv has failed.
+ * Plans a COMMAND_COMPACT, which moves only present extents. That command
+ * cannot split or free an extent that a snapshot or other past state needs.
+ * Returns false if the range has such an extent, or if kv has failed.
  */
 static bool judge_present(struct kv *kv, const struct waste_query *query,
 			  struct waste_plan *plan)

@@ -26,7 +26,8 @@ static uint32_t index_of(const struct window_set *set, struct window_id at)
 
 /*
  * Estimates the number of windows (aligned file ranges) between `from` and
- * `to`. Each file in between counts as one, because most files are that small.
+ * `to`. Each file in between counts as one window, because most files fit into
+ * one.
  */
 static uint64_t gap(struct window_id from, struct window_id to)
 {
@@ -34,8 +35,10 @@ static uint64_t gap(struct window_id from, struct window_id to)
 				  : to.map - from.map + to.number;
 }
 
-/* If the set is full, joins the closest spans. A quarter of the spans goes at
- * once, so this work is rare. */
+/*
+ * If the set is full, joins the spans that are closest to each other. It frees
+ * a quarter of the slots at once, so this work is rare.
+ */
 static void make_room(struct window_set *set)
 {
 	if (set->count < WINDOW_SET_SPANS_MAX)

@@ -38,8 +38,11 @@ static const struct digest *find(const struct digests *digests,
 	return NULL;
 }
 
-/* Returns the set of nodes whose digest of the same entry equals `digest`, or
- * differs from it if `equal` is false. */
+/*
+ * Returns a bit mask of the nodes that have the same checksum as `digest` for
+ * the same log entry. If `equal` is false, returns the nodes that have a
+ * different checksum for that entry.
+ */
 static uint32_t nodes_with(const struct agreement_nodes *nodes,
 			   const struct digest *digest, bool equal)
 {

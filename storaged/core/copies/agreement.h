@@ -31,8 +31,11 @@ struct digests {
 	struct digest list[AGREEMENT_DIGESTS_MAX];
 };
 
-/* Appends a digest. It replaces those of the same and of later indexes, and the
- * oldest one if the list is full. The empty state (index 0) is not kept. */
+/*
+ * Appends a digest. Digests with the same or a higher index are dropped first.
+ * If the list is full, the oldest digest is dropped too. A digest of the empty
+ * state (index 0) is not added.
+ */
 void agreement_core_add(struct digests *digests, const struct digest *digest);
 
 /* The members. A set of nodes is a bit mask, in which bit i stands for

@@ -13,9 +13,9 @@
 #define PROBE_NS	 (2 * NS_PER_SEC)
 #define PROBE_MAX_NS	 (128 * NS_PER_SEC)
 /*
- * A probe is a chunk that is sent to another peer first, to compare rates. At
- * least this many chunks lie between two probes. That matters on a slow link,
- * where these chunks take longer than PROBE_NS.
+ * Now and then a chunk takes another route, to compare the links' rates (a
+ * probe). At least this many chunks are sent between two probes. That limit
+ * matters on a slow link, where so many chunks take longer than PROBE_NS.
  */
 #define PROBE_GAP_CHUNKS 16u
 #define PACE_LIFE_NS	 (2 * PROBE_NS)
@@ -34,11 +34,11 @@
 #define ASIDE_MAX_NS	(32 * NS_PER_SEC)
 #define PROVEN_CHUNKS	3u
 /*
- * A link counts as slow when it has missed its expected progress in MISSES_MAX
- * checks in a row. That takes longer than a probe chunk, which may use most of
- * a shared link. A check with far too little progress counts WIDE_FACTOR times.
- * A series of those still takes longer than TCP's shortest retransmission
- * timeout.
+ * A link counts as slow when it has made too little progress in MISSES_MAX
+ * checks in a row. These checks take longer than sending one probe chunk, which
+ * may briefly use most of a shared link. A check with far too little progress
+ * counts WIDE_FACTOR times. Even then, the checks take longer than TCP's
+ * shortest retransmission timeout.
  */
 #define MISSES_MAX  12u
 #define WIDE_FACTOR 3u
@@ -144,8 +144,9 @@ uint64_t cascade_slice_bytes(const struct cascade *cascade)
 }
 
 /*
- * Takes a peer out of the forwarding route for a while; it gets its chunks
- * directly. If it fails again within a few chunks, that time doubles.
+ * Normally peers pass chunks on to each other. This takes a peer out of that
+ * route for a while, so that it gets its chunks directly from the uploader. If
+ * the peer fails again within a few chunks, that time doubles.
  */
 void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns)
 {

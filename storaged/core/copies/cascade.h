@@ -38,11 +38,14 @@ struct cascade {
 	 * yet.
 	 */
 	uint64_t pace_bytes_per_sec;
-	/* after this time a lower rate replaces the pace */
+	/*
+	 * Until this time, only a higher measured rate replaces
+	 * pace_bytes_per_sec.
+	 */
 	int64_t pace_until_ns;
 	/*
-	 * When the next probe is due: a chunk that goes to the second peer
-	 * first.
+	 * When the next probe is due. A probe is a chunk whose route begins at
+	 * another peer than usual, to compare the rates.
 	 */
 	int64_t probe_ns;
 	int64_t pause_ns; /* the present interval between probes */
@@ -55,8 +58,10 @@ struct cascade {
 struct cascade_peer {
 	int64_t aside_until_ns;
 	int64_t aside_ns;
-	/* Chunks that the peer got through a cascade since it was last set
-	 * aside. */
+	/*
+	 * The number of chunks that have reached the peer through other peers
+	 * since it was last taken out of the route (set aside).
+	 */
 	uint64_t credit_count;
 };
 
@@ -70,8 +75,10 @@ struct cascade_hop {
 	/* The value of `received` at the last check, and the value that it
 	 * should have at the next check. */
 	uint64_t start, goal;
-	/* Consecutive checks that missed the goal. A wide miss counts several
-	 * times. */
+	/*
+	 * The number of consecutive checks at which `received` was below
+	 * `goal`. A check that is far below counts several times.
+	 */
 	uint32_t miss_count;
 };
 
@@ -117,9 +124,9 @@ void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns);
 /* Notes that a chunk has reached the peer through a cascade. */
 void cascade_credit(struct cascade_peer *peer);
 /*
- * Returns true if several chunks have reached the peer through other peers
- * since the last cascade_set_aside(), which takes a failing peer out of the
- * route.
+ * Returns true if the peer has lately received several chunks through other
+ * peers. cascade_set_aside(), which takes a failing peer out of the route,
+ * resets that count.
  */
 bool cascade_is_proven(const struct cascade_peer *peer);
 bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns);

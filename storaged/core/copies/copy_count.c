@@ -168,7 +168,7 @@ static uint32_t copies_elsewhere(const struct copy_count *copy_count,
 /*
  * Returns true if the leaving node may help to repair the chunk. Even a damaged
  * copy may help, because it may have the last sound blocks. Returns false only
- * if the node answers, and a repair has failed in spite of that.
+ * if a repair has already failed although the leaving node is reachable.
  */
 static bool may_supply(const struct copy_count *copy_count, uint32_t leaving,
 		       uint64_t chunk)
@@ -269,9 +269,10 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 		return j.removal;
 	}
 	/*
-	 * There may be fewer nodes with file data than a majority. Removing a
-	 * witness or learner does not lower their number, so a copy on each of
-	 * them is enough.
+	 * Normally each chunk needs copies on a majority. But fewer nodes than
+	 * that may keep file data. If the leaving node is a witness or learner,
+	 * its removal does not lower their number. A copy on each of them is
+	 * then enough.
 	 */
 	if (!is_a_copy && data_count > 0 &&
 	    data_count < j.removal.needed_copies)

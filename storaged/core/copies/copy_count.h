@@ -72,8 +72,11 @@ bool copy_count_has_doubts(const struct copy_count *copy_count);
  */
 bool copy_count_confirms(const struct copy_count_node *node, uint64_t chunk);
 
-/* Returns the number of confirmed copies. A silent node does not prove a loss,
- * so the result is at least 1 while some node may have the chunk. */
+/*
+ * Returns the number of confirmed copies of the chunk. A node that does not
+ * answer may still have the chunk. So the result is at least 1 until the chunk
+ * is known to be lost.
+ */
 uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
 
 /* Sets chunks[n] to the number of chunks that are in some bad-chunk list and
@@ -81,8 +84,11 @@ uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
 void copy_count_sum(const struct copy_count *copy_count,
 		    uint64_t chunks[COPY_COUNT_NODES_MAX + 1]);
 
-/* Returns true if the chunk is in some bad-chunk list and is not lost, but only
- * a silent node may have it. */
+/*
+ * Returns true if the chunk can be had only from a node that does not answer.
+ * This applies to a chunk that some node lists as bad, and that is not known to
+ * be lost.
+ */
 bool copy_count_is_unreachable(const struct copy_count *copy_count,
 			       uint64_t chunk);
 bool copy_count_has_unreachable(const struct copy_count *copy_count);
@@ -96,9 +102,12 @@ enum copy_count_verdict {
 
 struct copy_count_removal {
 	enum copy_count_verdict verdict;
-	/* Copies that each chunk needs on the other voters: a majority of them,
-	 * or 1 if the leaving node is silent or unlinked. Only data nodes count
-	 * as copies. */
+	/*
+	 * How many copies each chunk must have on the remaining voters. It is a
+	 * majority of those voters. It is 1 if the leaving node does not
+	 * answer, or has no link to the leader. Only nodes that keep file data
+	 * count as copies.
+	 */
 	uint32_t needed_copies;
 	uint32_t answer_count; /* other voting data nodes that answer */
 	/*
@@ -112,8 +121,11 @@ struct copy_count_removal {
 	uint64_t short_count;
 	/* Number of chunks with no copy on the remaining nodes. */
 	uint64_t last_count;
-	/* The leaving node may have the last copy of data that should be in the
-	 * object store. */
+	/*
+	 * True if the node must stay because the object store is unreachable or
+	 * lost. The leaving node may then have the last copy of the uploaded
+	 * data.
+	 */
 	bool needs_store;
 };
 

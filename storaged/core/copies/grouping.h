@@ -17,16 +17,18 @@
 
 /*
  * A group of writes is synced when no write has joined it for GROUPING_WAIT_NS,
- * or when its oldest write has waited for GROUPING_WAIT_MAX_NS. A mount with -o
- * fast expects a commit within 5 s, and the second limit leaves time for that.
+ * or when its oldest write has waited for GROUPING_WAIT_MAX_NS. The second
+ * limit is just below 5 s, because a mount with the option -o fast expects its
+ * writes to be committed within that time.
  */
 #define GROUPING_WAIT_NS     (500 * NS_PER_MS)
 #define GROUPING_WAIT_MAX_NS (4800 * NS_PER_MS)
 
 #define GROUPING_PIECES_MAX 64u
 /*
- * A group counts as full while the client can still send this many more writes.
- * Those writes keep the network busy while the group is synced and committed.
+ * A client has a limited number of writes in flight. A group counts as full
+ * when it is this many writes below that limit. The client can so keep the
+ * network busy while the group is synced and committed.
  */
 #define GROUPING_AHEAD 8u
 
@@ -36,7 +38,8 @@ struct grouped_write {
 	uint64_t ino;
 	bool is_awaited;
 	/*
-	 * When a majority had written the data, not yet synced; 0 before that.
+	 * The time at which the data was written, but not yet synced, on a
+	 * majority of the nodes; 0 until then.
 	 */
 	int64_t staged_ns;
 	/* number of the write's chunks; valid once staged_ns is set */

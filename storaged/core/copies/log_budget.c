@@ -10,17 +10,19 @@
 #define COMMAND_BYTES 160u /* approximate size of an entry without data */
 
 #define AMPLE_NS (250 * NS_PER_MS)
-#define BURST_NS (750 * NS_PER_MS) /* commands wait beyond this debt */
+/* Commands are delayed when the debt exceeds this. */
+#define BURST_NS (750 * NS_PER_MS)
 
 #define SCARCE_AFTER_NS	     (1500 * NS_PER_MS)
 #define SCARCE_FOR_NS	     (3600 * NS_PER_SEC)
 #define SCARCE_BYTES_PER_SEC (8 * MIB)
 
 /*
- * The most file data that a log entry may carry when the debt reaches AMPLE_NS;
- * larger writes are stored as chunks. The limit halves with each further
- * INLINE_STEP_NS of debt. At the lowest limit, storing a chunk takes about as
- * long as sending its data over a slow link.
+ * The most file data that a log entry may carry when the debt reaches AMPLE_NS.
+ * Larger writes are stored as chunks, outside the log. The limit halves with
+ * each further INLINE_STEP_NS of debt, at most INLINE_STEPS times. For a write
+ * of that smallest size, storing a chunk takes about as long as sending the
+ * data over a slow link.
  */
 #define INLINE_FIRST_BYTES (16 * KIB)
 #define INLINE_STEP_NS	   (100 * NS_PER_MS)
@@ -40,8 +42,9 @@ static int64_t debt_ns(const struct log_budget *budget)
 }
 
 /*
- * Returns the cap on the debt (bytes sent beyond the allowed rate, as a time).
- * Unless slows_writers is set, the cap is too low to delay any command.
+ * The debt is the time that the allowed rate needs for the bytes sent in
+ * excess. Returns the highest value that the debt may reach. Unless
+ * slows_writers is set, that value is too low to delay any command.
  */
 static int64_t debt_max_ns(const struct log_budget *budget)
 {
@@ -58,9 +61,10 @@ void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
 		MIN(bytes_in(budget, passed_ns), budget->debt_bytes);
 	budget->paid_raw_ns = now_raw_ns;
 	/*
-	 * When the rate falls, the same bytes of debt would take longer to pay,
-	 * and delay commands. So the debt is cut to the time that it meant at
-	 * the old rate.
+	 * The debt is the bytes sent beyond the allowed rate. At a lower rate,
+	 * these bytes would take longer to pay off, and commands would be
+	 * delayed. So when the rate falls, the debt is reduced to take the same
+	 * time as at the old rate.
 	 */
 	const int64_t owed_ns = debt_ns(budget);
 	const bool falls = bytes_per_sec < budget->bytes_per_sec;

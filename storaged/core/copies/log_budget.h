@@ -44,11 +44,13 @@ uint64_t log_budget_inline_bytes(const struct log_budget *budget);
 int64_t log_budget_spend(struct log_budget *budget, uint64_t data_bytes);
 
 /*
- * Returns true if the log's bandwidth is lastingly short. That means: the
- * allowed rate is low, and this node recently exceeded it for so long that the
- * leader would have raised it if possible. Clients that collect changes in
- * batches should then send their data as chunks. A delay would slow them down
- * only after they have collected much data.
+ * Returns true if the log lacks bandwidth for a long time. That is so if the
+ * allowed rate is low, and this node has recently exceeded it for a while. The
+ * leader would have raised the rate by then if it could.
+ *
+ * Clients that collect changes in batches should then send their data as
+ * chunks, outside the log. Delaying their commands would not help, because they
+ * would notice the delay only after they have collected much data.
  */
 bool log_budget_is_scarce(const struct log_budget *budget);
 

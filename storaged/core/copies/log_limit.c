@@ -10,26 +10,32 @@
 #include "common/units.h"
 
 /*
- * The size limit for data in the log before any write was measured. The first
- * batch of changes under a directory delegation has the same size.
+ * Before any write was measured, data up to this size travels in the log. The
+ * first batch of changes that a client sends under a directory delegation has
+ * the same size.
  */
 #define FIRST_BYTES (256 * KIB)
 /*
- * A transfer through the log may always take this long, however fast the disk
- * syncs. The alternative, a chunk, costs a file and two more messages.
+ * Sending a write's data in the log may always take this long, however fast the
+ * disk syncs. The reason is that the alternative, storing a chunk, costs a file
+ * and two more messages.
  */
 #define TRANSFER_MIN_NS (2 * NS_PER_MS)
 #define TRANSFER_MAX_NS (100 * NS_PER_MS)
 /*
- * The cap on the measured time of a commit. A longer commit was probably an
- * outage. Taken as normal, it would hide a slow link.
+ * The measured time of a commit counts as at most this long. A longer commit
+ * was probably an outage. Its time would be subtracted from those of later
+ * writes, and so hide a slow link.
  */
 #define COMMIT_MAX_NS (250 * NS_PER_MS)
 /* Data in the log crosses links three times: once to the leader, and twice out
  * of the leader. */
 #define CROSSINGS 3u
-/* The limit rises to at most this multiple of a measured write, because a short
- * transfer may be the burst of a traffic shaper. */
+/*
+ * The size limit rises to at most this multiple of the size of a measured
+ * write. A short transfer may have been fast only because a traffic shaper
+ * allowed a burst.
+ */
 #define GROWTH_MAX    4u
 #define FLYING_LIMITS 2u
 #define PROBE_SHARE   64u
@@ -40,8 +46,11 @@ struct log_limit log_limit_initial(void)
 	return (struct log_limit){.bytes = FIRST_BYTES};
 }
 
-/* Returns the break-even size, at which a write through the log takes as long
- * as one through chunks with their second sync. */
+/*
+ * A write's data either travels in the log, or is first stored as chunks, which
+ * costs a second sync. Returns the size at which both ways take equally long.
+ * The estimate rests on one write of `bytes` that took took_ns.
+ */
 static uint64_t even_bytes(const struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns)
 {
@@ -104,9 +113,9 @@ void log_limit_note_commit(struct log_limit *limit, int64_t took_ns)
 }
 
 /*
- * A write that was stored as chunks may be slow because of the disk, not the
- * link. So the size limit for the log also rises in small steps, unless the
- * duration suggests a slow link.
+ * A write that was stored as chunks may have been slow because of the disk, not
+ * the link. So even such a write raises the size limit for data in the log by a
+ * small step, unless its duration suggests a slow link.
  */
 void log_limit_note_upload(struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns)

@@ -58,8 +58,9 @@ int64_t pass_wait_ns(const struct pass *pass, int64_t raw_ns)
 }
 
 /*
- * Returns the bytes per second that the pass must read to end a tenth of an
- * interval before it is overdue.
+ * A pass is overdue one interval after the previous pass ended. Returns the
+ * bytes per second that the pass must read to end when 90 % of that interval
+ * has passed.
  */
 static double needed_per_sec(const struct pass *pass,
 			     const struct pass_limits *limits, int64_t wall_ns)
@@ -108,8 +109,11 @@ void pass_end(struct pass *pass, const struct pass_limits *limits,
 	pass->last_took_ns = wall_ns > pass->began_wall_ns
 				     ? wall_ns - pass->began_wall_ns
 				     : 0;
-	/* If a pass took longer than an interval, as after a long downtime, its
-	 * early results are old. So its end is dated back. */
+	/*
+	 * If a pass took longer than an interval, as after a long downtime, its
+	 * early results are already old. So record an earlier end, one interval
+	 * after the start. That makes the next pass due sooner.
+	 */
 	if (limits->interval_ns != 0 && pass->began_wall_ns != 0 &&
 	    pass->last_took_ns > limits->interval_ns)
 		pass->ended_wall_ns = pass->began_wall_ns + limits->interval_ns;

@@ -18,9 +18,9 @@ enum write_way {
 	/* Like CHUNK, but a group of writes shares one sync. */
 	WRITE_WAY_STAGED,
 	/*
-	 * Stored like STAGED, although the data is small enough for a log
-	 * entry. A witness (a member that keeps only the log) could not receive
-	 * it fast enough.
+	 * The data takes the way STAGED, although it is small enough for a log
+	 * entry. This way is chosen if a witness (a member that keeps only the
+	 * log) could not receive the data fast enough through the log.
 	 */
 	WRITE_WAY_DIVERTED,
 	/* A majority stores the data, and the client gets a receipt. A later
@@ -30,15 +30,22 @@ enum write_way {
 
 struct write_facts {
 	uint64_t bytes;	 /* size of the write's data */
-	bool is_deposit; /* the client asks for a receipt, and for no entry */
+	/*
+	 * True if the client only wants the data stored, and a receipt for it.
+	 * No log entry is made yet.
+	 */
+	bool is_deposit;
 	bool is_synced;	 /* a program waits until the data is durable */
 	/* The write is part of a stream of writes that share their syncs. */
 	bool in_stream;
 
 	/* The option storage.inline_max. Data up to this size is "small". */
 	uint64_t inline_max_bytes;
-	/* The largest small write that a slow witness can take through the log
-	 * now (log_budget.h); UINT64_MAX if there is no such limit. */
+	/*
+	 * A witness is a member that gets only the log. This is the most data
+	 * that a log entry may carry now, so that a slow witness keeps up
+	 * (log_budget.h); UINT64_MAX if there is no such limit.
+	 */
 	uint64_t witness_bytes;
 	/* The largest write that the log carries fast enough now, by the
 	 * measured times of earlier writes (log_limit.h). */

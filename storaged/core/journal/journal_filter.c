@@ -11,9 +11,9 @@
 #include "storaged/core/auth/permissions.h"
 
 /*
- * The most index steps in the search for a changed file's path. Without a
- * limit, a file with thousands of hard links deep in the tree would take too
- * long.
+ * The most steps in the index of names (nameindex.h) that the search for a
+ * changed file's path may take. Without a limit, a file with thousands of hard
+ * links deep in the tree would take too long.
  */
 #define STEPS_MAX (4u * 1024 * 1024)
 
@@ -166,9 +166,10 @@ void journal_filter_confine(const struct journal_filter *sight,
 	     was_inside(sight, change->to_dir, change->position)))
 		return;
 	/*
-	 * The client sees only the source or only the destination of the
-	 * rename. Report a creation if that name gets an inode, and otherwise a
-	 * removal. The watched directory itself can only be removed.
+	 * The rename crosses the border of the client's exported directory, so
+	 * the client sees only one of its two names. Report a creation if that
+	 * name gets an inode, and otherwise a removal. If the watched directory
+	 * itself is concerned, always report a removal.
 	 */
 	const bool arrives =
 		to->seen ? to->count > 0 : exchanges && path->count > 0;

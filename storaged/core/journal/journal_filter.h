@@ -16,8 +16,10 @@
 #include "storaged/core/auth/export.h"
 #include "storaged/core/journal/nameindex.h"
 
-/* Changes more levels than this below the watched directory are not
- * reported. */
+/*
+ * A change is not reported if it lies more than this many levels below the
+ * watched directory.
+ */
 #define JOURNAL_FILTER_LEVELS_MAX 2048u
 
 struct journal_filter {
@@ -40,8 +42,9 @@ struct journal_filter {
 	uint64_t root;
 	const char *root_path;
 	/*
-	 * The users as which a remote client may act, or NULL. If it is set,
-	 * access is allowed if any of these users has it.
+	 * For a remote client, the users that it may act as; otherwise NULL. If
+	 * it is set, an access is allowed if any of these users has the
+	 * permission.
 	 */
 	const struct export_users *users;
 };

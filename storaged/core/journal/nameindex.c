@@ -61,9 +61,9 @@ struct nameindex {
 	size_t next_swept;
 	struct listing *listings;
 	/*
-	 * The watched directory whose tree is being listed. It is 0 while
-	 * `listings` has only directories that were renamed, according to the
-	 * journal.
+	 * The watched directory whose tree is being read into the index. It is
+	 * 0 while `listings` has no watched tree, but only directories that the
+	 * journal reports as renamed.
 	 */
 	uint64_t listed_for;
 	size_t bytes;
@@ -163,8 +163,9 @@ static void sweep(struct nameindex *index, size_t buckets, uint64_t position)
 }
 
 /*
- * Finds or adds the fact that the inode has this name now. An unknown name must
- * be older than the journal, so its fact is valid from the journal's start.
+ * Finds or adds the fact that the inode has this name now. If the index does
+ * not know the name yet, the name was made before the journal's first record.
+ * The new fact is therefore valid from the journal's start.
  */
 static struct fact *learn_name(struct nameindex *index, uint64_t ino,
 			       uint64_t dir, struct bytes name)
@@ -241,9 +242,11 @@ static bool take_listed(void *ctx, const struct query_name *name)
 	return may_go_on(lister->index);
 }
 
-/* List directories until the steps of this call are used up. Returns true if
- * none is left. A removed directory is skipped, because the journal has its
- * names. */
+/*
+ * Reads the queued directories into the index, until the limit of work for this
+ * call is reached. Returns true if no directory is left. A removed directory is
+ * skipped, because the journal has its names.
+ */
 static bool list_some(struct nameindex *index, struct kv *kv)
 {
 	for (; index->listings && may_go_on(index); index->steps++) {
@@ -382,9 +385,10 @@ enum rfs_err nameindex_cover(struct nameindex *index, struct kv *kv,
 	if (covered)
 		index->complete_bytes = index->bytes;
 	/*
-	 * The index is out of memory. Refuse the tree that was being listed
-	 * only if it had at least half of the memory for itself. Otherwise
-	 * trees that nobody watches any more may have filled the index.
+	 * The index is out of memory, and will be emptied. Refuse the tree that
+	 * was being listed only if at least half of the memory was available
+	 * for it. Otherwise the cause may be trees that nobody watches any
+	 * more.
 	 */
 	if (index->overflowed && index->complete_bytes < index->bytes_max / 2)
 		index->refused = index->listed_for ? index->listed_for : dir;

@@ -50,8 +50,10 @@ struct nameindex_name {
 bool nameindex_next(struct nameindex *index, uint64_t ino, uint64_t position,
 		    struct nameindex_name *name);
 
-/* Returns the JOURNAL_RIGHTS record with a directory's permissions at the
- * position. Returns NULL if the present state still has those permissions. */
+/*
+ * Returns the JOURNAL_RIGHTS record with the permissions that `dir` had at this
+ * journal position. Returns NULL if its permissions have not changed since.
+ */
 const struct journal_record *nameindex_rights(struct nameindex *index,
 					      uint64_t dir, uint64_t position);
 

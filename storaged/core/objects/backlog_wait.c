@@ -30,8 +30,9 @@ bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes)
 	const bool is_large = backlog_bytes > BACKLOG_WAIT_CARRIED_BYTES;
 	const bool is_failing = wait->failure_score >= SCORE_FAILING;
 	/*
-	 * Deleted files shrink the backlog without an upload. So lower the
-	 * round's goal to what can still be uploaded.
+	 * The checkpoint waits until round_bytes have been uploaded. But
+	 * deleted files leave the queue without an upload. So lower that goal
+	 * to what can still be reached.
 	 */
 	const uint64_t possible_bytes = wait->uploaded_bytes + backlog_bytes;
 

@@ -19,7 +19,10 @@
 
 #include "common/units.h"
 
-/* A checkpoint does not wait for a backlog of up to this size. */
+/*
+ * A checkpoint does not wait if at most this many bytes of chunks still need to
+ * be uploaded.
+ */
 #define BACKLOG_WAIT_CARRIED_BYTES (4 * MIB)
 
 /*
@@ -46,8 +49,12 @@ void backlog_wait_note_failed(struct backlog_wait *wait);
  * wait, or false if it should begin now. */
 bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes);
 
-/* Returns true if the checkpoint began because uploads failed, and uploads work
- * again. Abandoning the checkpoint is then cheaper than finishing it. */
+/*
+ * Returns true if the checkpoint should be abandoned and wait again. That is so
+ * if it stopped waiting only because uploads of chunks failed, and those
+ * uploads work again. Abandoning the checkpoint is then cheaper than finishing
+ * it.
+ */
 bool backlog_wait_resumes(const struct backlog_wait *wait);
 
 #endif

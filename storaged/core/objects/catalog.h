@@ -57,8 +57,11 @@ struct catalog_node {
 struct catalog {
 	enum catalog_mode mode;
 	uint64_t mode_index; /* log index of the entry that set the mode */
-	/* `generation` names the bucket's folder for new objects. `lineage`
-	 * names the cluster that may delete objects there. */
+	/*
+	 * `generation` identifies the folder of the bucket into which new
+	 * objects go. `lineage` is the random id of the cluster that may delete
+	 * objects in that folder.
+	 */
 	uint64_t generation;
 	uint64_t lineage;
 	/*
@@ -98,8 +101,10 @@ struct catalog_object {
 	/* the log index of the OBJECT_OP_BEGIN that announced it */
 	uint64_t id;
 	uint64_t generation;
-	/* Part of the object's name, so that a copy of the cluster uses other
-	 * names. */
+	/*
+	 * A random part of the object's name. It keeps a copy of this cluster
+	 * from using the same names.
+	 */
 	uint64_t salt;
 	enum catalog_kind kind;
 	enum catalog_life life;
@@ -141,9 +146,11 @@ RFS_MUST_USE enum rfs_err catalog_find(struct kv *kv, uint64_t chunk,
 				       struct catalog_place *place,
 				       struct catalog_object *object);
 
-/* Returns true if the object store is on and has a sound copy of the chunk, so
- * that this node need not keep it. A state that lags behind the log may give a
- * wrong answer. */
+/*
+ * Returns true if the object store is on and has a sound copy of the chunk, so
+ * that this node need not keep it. The answer may be wrong if `kv` lags behind
+ * the log.
+ */
 bool catalog_may_evict(struct kv *kv, uint64_t chunk);
 
 /* Each of these iterators replaces its last argument with the next item; start
@@ -166,8 +173,10 @@ void catalog_load_pass(struct kv *kv, struct pass *pass);
 struct bytes catalog_encode_pass(const struct pass *pass,
 				 uint8_t image[CATALOG_PASS_BYTES]);
 
-/* The stored checkpoints of the present generation; all zero if there are
- * none. */
+/*
+ * The checkpoints that are completely uploaded to the cluster's present folder
+ * (generation) of the bucket; all zero if there are none.
+ */
 struct catalog_checkpoints {
 	uint32_t count;
 	struct catalog_object oldest, newest;
@@ -176,18 +185,21 @@ struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
 					       const struct catalog *catalog);
 
 /*
- * `dead` is an object that the present state no longer uses. Returns true if an
- * uploaded checkpoint would look in it for a chunk that is still in use. Such
- * an object must not be deleted, even when a full bucket makes the cluster
- * delete objects early.
+ * `dead` is an object that the present state no longer uses. Returns true if
+ * the object must still be kept. That is so if one of its chunks is still in
+ * use, and an uploaded checkpoint expects that chunk in this object. Such an
+ * object must not be deleted, even when a full bucket makes the cluster delete
+ * objects early.
  */
 bool catalog_is_needed(struct kv *kv, const struct catalog_object *dead);
 
 /*
- * The state of a search for a damaged object that the newest checkpoint may
- * still need. Such an object went out of use only after that checkpoint, and
- * its record stays until a later checkpoint is stored. The struct only avoids
- * reading the same records again. Initially all zero.
+ * The position of the search of catalog_names_lost_object(), so that it does
+ * not read the same records again. Initially all zero.
+ *
+ * The search looks for a damaged object that went out of use after the newest
+ * checkpoint. That checkpoint may still need the object. The object's record
+ * stays until a later checkpoint is stored.
  */
 struct catalog_loss_search {
 	uint64_t checkpoint_id;

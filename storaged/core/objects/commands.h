@@ -22,8 +22,11 @@
  * must not change.
  */
 enum catalog_op {
-	/* Turns the object store on; takes a struct catalog_on. It also works
-	 * in CATALOG_RETURNING, with the present generation. */
+	/*
+	 * Turns the object store on; takes a struct catalog_on. It also cancels
+	 * turning the object store off (CATALOG_RETURNING); the cluster then
+	 * keeps its folder in the bucket.
+	 */
 	CATALOG_OP_ON = 1,
 	/*
 	 * RETURN, RETURNED and EMPTY turn the object store off in steps. Each
@@ -49,8 +52,8 @@ enum catalog_op {
 	/* moves to a new folder of the bucket; takes a struct catalog_fork */
 	CATALOG_OP_FORK = 6,
 	/*
-	 * Makes the objects that a FORK left to another cluster this cluster's
-	 * own again; takes no arguments.
+	 * Takes the objects back that a FORK left to another cluster, so that
+	 * this cluster may delete them again; takes no arguments.
 	 */
 	CATALOG_OP_ADOPT = 7,
 	/* records where a node keeps its data; takes a struct catalog_home */
@@ -131,10 +134,10 @@ struct catalog_home {
 };
 
 /*
- * The arguments of CATALOG_OP_PIN. For a backup on `node`, the objects of the
- * state at the log index pin_index are kept for CATALOG_PIN_NS. A pin_index of
- * 0 ends the pin, but gives STALE unless the pinned index is below
- * applied_index.
+ * The arguments of CATALOG_OP_PIN. A backup on `node` reads the state at the
+ * log index pin_index. The objects that this state needs are kept for
+ * CATALOG_PIN_NS. A pin_index of 0 ends the node's earlier pin. That gives
+ * STALE unless the earlier pin's index is below applied_index.
  */
 struct catalog_pin {
 	uint64_t generation;
@@ -147,8 +150,10 @@ struct catalog_pin {
 struct catalog_horizon {
 	enum catalog_op op; /* HORIZON, THIN or RELEASE */
 	uint64_t generation;
-	/* No other cluster has used the bucket's folder up to this log
-	 * index. */
+	/*
+	 * The sender has checked that, up to this log index, no other cluster
+	 * has used this cluster's folder in the bucket.
+	 */
 	uint64_t look_index;
 	/* The id of the newest stored checkpoint, or 0 if there is none. THIN
 	 * and RELEASE give STALE if this is wrong. */
@@ -168,8 +173,9 @@ enum object_op {
 	/*
 	 * Announces an object before its upload; takes a struct object_begin.
 	 * The result's value is the object's id. Gives STALE if the mode is not
-	 * CATALOG_ON, if the generation differs, or if a checkpoint's `covers`
-	 * is below catalog.horizon.
+	 * CATALOG_ON, or if the generation differs. It also gives STALE for a
+	 * checkpoint of a state before catalog.horizon, because objects of that
+	 * state may be deleted already.
 	 */
 	OBJECT_OP_BEGIN = 1,
 	/* Records a verified upload; takes a struct object_store. Gives STALE
@@ -182,9 +188,12 @@ enum object_op {
 	OBJECT_OP_ABANDON = 3,
 	/* Marks an object as damaged for ever. A repair makes a new object. */
 	OBJECT_OP_DAMAGED = 4,
-	/* Removes the record of an object that was deleted, or of another
-	 * cluster's object while the object store is emptied. Gives BUSY if the
-	 * object is still needed. */
+	/*
+	 * Removes the record of an object that was deleted. While the object
+	 * store is being turned off, it also removes the record of an object
+	 * that belongs to another cluster. Gives BUSY if the object is still
+	 * needed.
+	 */
 	OBJECT_OP_FORGET = 5,
 	/* Records the progress of the scrub. command.target is the generation,
 	 * and command.data is from catalog_encode_pass(). Gives STALE if the

@@ -131,9 +131,12 @@ static bool is_listed(struct bytes ids, uint32_t id)
 	return false;
 }
 
-/* Finds or makes the slot of command->node; returns NULL if there is no room.
- * Node ids only grow, so a full table reuses the slot of the lowest id that is
- * no member. */
+/*
+ * Finds or makes the slot of command->node; returns NULL if there is no room.
+ * If the table is full, it reuses the slot of a node that is no longer a
+ * member. It takes the lowest such id, which is the oldest, because node ids
+ * only grow.
+ */
 static struct catalog_node *slot_for(struct catalog *catalog,
 				     const struct command *command)
 {
@@ -346,8 +349,8 @@ static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
 
 		/*
 		 * After the cluster has moved to a new folder (generation) of
-		 * the bucket, its only checkpoint may be in the old one. That
-		 * checkpoint stays until the new generation has its own.
+		 * the bucket, its only checkpoint may be in the old folder.
+		 * That checkpoint stays until the new folder has a checkpoint.
 		 */
 		if (each.life == CATALOG_STORED &&
 		    (is_own ? count > kept : count > 0)) {

@@ -7,9 +7,9 @@
 #include <sys/param.h>
 
 /*
- * Writers wait when free space is below the reserve plus one "margin", and
- * eviction begins at two margins. A margin is 1/MARGIN_SHARE of the disk
- * without its reserve.
+ * A "margin" is 1/MARGIN_SHARE of the disk's size, not counting its reserved
+ * space. Writers wait when free space is below the reserve plus one margin.
+ * Eviction of uploaded chunks begins below the reserve plus two margins.
  */
 #define MARGIN_SHARE	 8u
 #define MARGIN_MAX_BYTES (1024 * MIB)
@@ -19,10 +19,10 @@
  */
 #define BACKLOG_BYTES (32 * MIB)
 /*
- * While uploads stall, writers are slowed so that they need at least
- * LAST_MARGIN_SEC to fill the last free space above the reserve. Their rate in
- * bytes a second is also limited to STALLED_RATE, because a full disk is
- * noticed only once a second.
+ * While uploads stall, writers are slowed. They then need at least
+ * LAST_MARGIN_SEC seconds to fill one margin, the last free space above the
+ * reserve. They also write at most STALLED_RATE bytes a second, because a full
+ * disk is noticed only once a second.
  */
 #define LAST_MARGIN_SEC 8u
 #define STALLED_RATE	(16 * MIB)

@@ -43,8 +43,9 @@ struct room {
 	 */
 	int64_t next_write_raw_ns;
 	/*
-	 * Id of the newest object whose upload began before progress stalled.
-	 * Writers may wait for that upload.
+	 * Id of the newest object whose upload began before uploads stalled.
+	 * Writers may wait for the upload of this object, but not for later
+	 * ones.
 	 */
 	uint64_t awaited_object;
 	/* awaited_object or an older object is being uploaded */
@@ -68,9 +69,9 @@ bool room_is_ample(const struct room *room);
 bool room_is_crowded(const struct room *room);
 /*
  * Updates awaits_upload. `oldest` and `newest` are the ids of the oldest and
- * newest object being uploaded, or 0 if there is no upload. An upload that
- * begins after progress has stalled is ignored. Refused uploads are retried
- * without end, and writers would otherwise keep waiting for them.
+ * newest object being uploaded, or 0 if there is no upload. An upload is
+ * ignored if it begins after the uploads have stalled. Otherwise writers would
+ * wait for ever, because refused uploads are retried without end.
  */
 void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
 		       int64_t now_raw_ns);

@@ -76,8 +76,9 @@ bool upload_stall_hear(struct upload_stall *stall, uint32_t node,
 		return false;
 	}
 	/*
-	 * Ask another node next time, even if this one is to become leader,
-	 * because raftd may refuse to hand over to it.
+	 * Ask another node next time. Do so even if this node can upload and
+	 * was chosen as the next leader, because raftd may refuse to hand the
+	 * leadership to it.
 	 */
 	stall->turn++;
 	stall->heir = 0;

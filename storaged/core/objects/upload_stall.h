@@ -29,8 +29,11 @@ void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
 
 #define UPLOAD_STALL_FULL_MAX_NS (300 * NS_PER_SEC)
 
-/* The first and last time of a series of checkpoints that the object store
- * refused while it served reads. */
+/*
+ * Describes a series of checkpoint uploads that the object store refused,
+ * although it served reads. The fields are the times of the first and the last
+ * refusal.
+ */
 struct upload_stall_refusals {
 	int64_t first_raw_ns, last_raw_ns;
 };
@@ -38,10 +41,13 @@ struct upload_stall_refusals {
 void upload_stall_note_refusal(struct upload_stall_refusals *refusals,
 			       int64_t now_raw_ns);
 
-/* Returns true if the bucket counts as full. The refusals must span two
- * checkpoint intervals or UPLOAD_STALL_FULL_MAX_NS, and the newest checkpoint
- * must be so old that it would normally have been dropped. age_ns is that
- * checkpoint's age, or -1 if there is no checkpoint. */
+/*
+ * Returns true if the bucket counts as full. Two conditions must hold. The
+ * refusals have lasted for two checkpoint intervals, or for
+ * UPLOAD_STALL_FULL_MAX_NS. And the newest stored checkpoint is so old that
+ * newer ones would normally have replaced it. age_ns is that checkpoint's age,
+ * or -1 if there is no checkpoint.
+ */
 bool upload_stall_is_full(const struct upload_stall_refusals *refusals,
 			  int64_t age_ns, int64_t interval_ns);
 

@@ -17,8 +17,9 @@
 
 #define CHUNK_IMAGE_BYTES (8u + COMMAND_HASH_BYTES)
 /*
- * A chunk's record ends with the count `kept`, of this size, only while old
- * extents of past states use the chunk.
+ * The size of the count `kept` at the end of a chunk's record. It counts the
+ * old extents, kept for past states, that use the chunk. The count is stored
+ * only if it is not 0.
  */
 #define KEPT_BYTES 4u
 /* Pass this as `to` to map_cut() to remove all extents of a file. */
@@ -390,11 +391,11 @@ static void extent_move(struct apply *a, uint64_t map,
 }
 
 /*
- * A remap is a change of a file's extents that is done in steps. This does one
- * step if the extents move to lower offsets (shift > 0). It removes one
- * obsolete extent, or else moves the first remaining extent to its final
- * offset. remap->from advances past a moved extent. Returns false if no extent
- * is left.
+ * A remap is a change of a file's extents that is done in steps. This function
+ * does one step of a remap that moves extents to lower offsets (shift > 0). It
+ * removes one obsolete extent. If none is left, it moves the first remaining
+ * extent to its final offset, and advances remap->from past that extent.
+ * Returns false if no extent is left to move.
  */
 static bool step_down(struct apply *a, struct inode *inode)
 {
@@ -417,10 +418,10 @@ static bool step_down(struct apply *a, struct inode *inode)
 }
 
 /*
- * Shrinks the range of the file's unfinished change (its remap): advances
- * remap->from to the first extent that must still be removed or moved. Other
- * commands may then change the offsets before it, so a file can grow again soon
- * after a truncation.
+ * The file has an unfinished change of its extents (a remap), and other
+ * commands must wait to change that range. This function shrinks the range: it
+ * advances remap->from to the first extent that must still be removed or moved.
+ * So a file can grow again soon after a truncation.
  */
 static void pass_hole(struct kv *kv, struct inode *inode)
 {
@@ -547,9 +548,10 @@ void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 
 /*
  * Makes [from, to) of the file a hole. Returns the offset in the extent map at
- * which new data for `from` must be put. That is `from`, unless there were too
- * many extents to remove at once. The caller must call remap_later()
- * afterwards.
+ * which the caller must put new data for `from`. Normally that is `from`. If
+ * there are too many extents to remove at once, it is an offset beyond the end
+ * of any file, and later log entries move the data into place. The caller must
+ * call remap_later() afterwards.
  */
 static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 		      uint64_t to)
@@ -623,8 +625,10 @@ static enum rfs_err piece_check(struct apply *a,
 	enum rfs_err err = chunkmap_chunk(a->kv, piece->chunk, &record);
 
 	if (err == RFS_ERR_NOENT) {
-		/* The members have changed since this id was handed out. The
-		 * majority that stored the chunk may no longer be one. */
+		/*
+		 * The members have changed since this chunk id was handed out.
+		 * The nodes that stored the chunk may no longer be a majority.
+		 */
 		if (piece->chunk < a->meta.stale_below)
 			return RFS_ERR_BUSY;
 		err = id_ranges_check(a->kv, piece->chunk);
@@ -844,7 +848,10 @@ static void range_place(struct apply *a, uint64_t map,
 			next->chunk_offset = 0;
 		}
 		next->end = MIN(end, next->start + step - next->chunk_offset);
-		/* chunkmap_take() has counted the first extent of a chunk. */
+		/*
+		 * Each extent needs a reference to its chunk. chunkmap_take()
+		 * has already added the reference for the chunk's first extent.
+		 */
 		if (next->chunk_offset > 0)
 			chunk_ref(a, next->chunk);
 		extent_put(a->kv, map, next);
@@ -909,8 +916,10 @@ static void take_over(struct apply *a, uint64_t map, uint64_t from,
 }
 
 /*
- * Moves all extents from `from` on to `to` in one log entry. Only entries from
- * before COMMAND_ADOPT_BOUNDS do this; later ones spread the work.
+ * Moves all extents from the offset `from` on, so that the data at `from` is
+ * then at `to`. It does all the work in one log entry. Only entries from before
+ * COMMAND_ADOPT_BOUNDS do this; later ones spread the work over several
+ * entries.
  */
 static enum rfs_err move_at_once(struct apply *a, struct inode *inode,
 				 uint64_t from, uint64_t to)
