@@ -30,8 +30,10 @@
 #define EVIDENCE_LEAST_NS ((RAFTFS_RELEASE_S - 365 * 86400) * NS_PER_SEC)
 /* Clocks within this distance tell the same time. */
 #define EVIDENCE_SAME_NS NS_PER_SEC
-/* Clocks that are further apart disagree about the date; drift does not explain
- * it. */
+/*
+ * If two clocks differ by more than this, drift cannot explain the difference,
+ * and they disagree about the date.
+ */
 #define EVIDENCE_FAR_NS (30 * NS_PER_SEC)
 /*
  * If several hosts' clocks are set within this time, that counts as one action
@@ -57,8 +59,9 @@ enum evidence_worth {
 	 */
 	EVIDENCE_STEERED = 3,
 	/*
-	 * Another time daemon has synchronised the clock; or somebody set the
-	 * clock, and cluster time has agreed with it since.
+	 * The clock is known to be well kept. Either another time daemon has
+	 * synchronised it, or somebody has set it and cluster time has agreed
+	 * with it since.
 	 */
 	EVIDENCE_KEPT = 4,
 	EVIDENCE_SET = 5, /* somebody has set the clock to another time */

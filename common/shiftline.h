@@ -55,8 +55,9 @@ struct shiftline {
 };
 
 /*
- * A shift guarantee: the function that turns log stamps into cluster time, and
- * the stamp up to which no log entry can change that function.
+ * A guarantee about future cluster time. `line` converts the timestamps of log
+ * entries to cluster time. No later log entry can change that conversion for
+ * timestamps up to until_ts_ns.
  */
 struct shiftline_guarantee {
 	/*
@@ -70,11 +71,13 @@ struct shiftline_guarantee {
 };
 
 /*
- * A mark that says that the administrator has set the date. It is stored in a
- * struct shiftline, a piecewise linear function, as a segment of zero length.
- * That segment's rate differs from the last segment's rate by the value of this
- * enum. Such a segment changes no value of the function, so releases that do
- * not know the mark still apply it and pass it on.
+ * A mark that records that the administrator has set the date.
+ *
+ * struct shiftline, a piecewise linear function, has no field for this mark.
+ * The mark is stored as an extra segment of zero length. That segment's rate
+ * differs from the last segment's rate by the value of this enum. A segment of
+ * zero length changes no value of the function. So releases that do not know
+ * the mark still compute the right time, and pass the mark on.
  */
 enum shiftline_word {
 	SHIFTLINE_WORD_NONE = 0,

@@ -34,9 +34,9 @@ struct lag_facts {
 	/* The bytes of a snapshot that each peer of the view has received. */
 	uint64_t base_sent_bytes[RAFT_PEERS_MAX];
 	/*
-	 * For each peer of the view, a running count of the bytes that TCP has
-	 * delivered to it. Bytes count only while more entries are queued for
-	 * the peer, so the count shows the link's rate.
+	 * For each peer in struct raft_view, the total bytes that TCP has
+	 * delivered to it while more entries were waiting. Idle periods are
+	 * left out, so the growth of this count shows the link's rate.
 	 */
 	uint64_t carried_bytes[RAFT_PEERS_MAX];
 };
@@ -51,9 +51,10 @@ struct lag_gauge {
 	uint64_t behind_bytes;
 	uint64_t bytes_per_sec; /* the consumer's rate; 0 if not measured */
 	/*
-	 * The node is a witness (a voter without file data) that is silent or
-	 * too far behind. Writers are normally slowed down so that a witness
-	 * keeps up, but not for this one.
+	 * True if the node is a witness (a voter without file data) that is
+	 * silent or too far behind. Writers are normally slowed down so that a
+	 * witness keeps up. They are not slowed down for a witness that is
+	 * away.
 	 */
 	bool is_away;
 	/* The bytes that the node's host has received since the node last
@@ -81,7 +82,10 @@ struct lag_gauge {
 	 * nothing, or finished a stage within a second.
 	 */
 	int64_t current_raw_ns;
-	/* Calls of lag_note() that found progress since current_raw_ns. */
+	/*
+	 * How many calls of lag_note() have seen the consumer make progress
+	 * since it was last up to date (current_raw_ns).
+	 */
 	uint64_t step_count;
 };
 

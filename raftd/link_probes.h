@@ -35,7 +35,10 @@ struct link_probes_path {
 	uint64_t token;
 	struct sockaddr_storage address;
 	socklen_t address_bytes;
-	/* The payload that makes a packet as large as TCP's. */
+	/*
+	 * The UDP payload size at which a probe is as large as a full TCP
+	 * packet to this peer.
+	 */
 	uint32_t full_bytes;
 };
 
@@ -59,8 +62,10 @@ void link_probes_send(const struct link_probes *probes,
 struct link_probes_datagram {
 	bool is_echo;
 	uint32_t sender;
-	/* The datagram's fields, for a probe too. returned_wall_ns is when the
-	 * datagram arrived here. */
+	/*
+	 * The fields of the datagram. A probe uses this struct too.
+	 * echo.returned_wall_ns is the time at which the datagram arrived here.
+	 */
 	struct link_echo echo;
 };
 

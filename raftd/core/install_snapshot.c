@@ -164,8 +164,11 @@ void snapshot_installed(struct raft *raft,
 		raft_story(raft, "installed snapshot  commit %llu",
 			   (unsigned long long)meta->index);
 	} else if (meta->index > raft->snapshot.index) {
-		/* The core has committed these entries already; only storaged
-		 * was behind. */
+		/*
+		 * This node's log has already committed the entries that the
+		 * snapshot covers. Only storaged needed the snapshot. So keep
+		 * the log, as after a snapshot of our own.
+		 */
 		snapshot_taken(raft, meta);
 	}
 	append_answer_durable(raft);

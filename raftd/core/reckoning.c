@@ -79,9 +79,10 @@ struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 	if (overrules(&other, &best) && reckoning_is_bounded(&best) &&
 	    !reckoning_is_bounded(&other)) {
 		/*
-		 * `other` is only a lower bound, but lies above the whole
-		 * interval `best`. So it is also an upper bound for the time
-		 * that `best` describes.
+		 * `other` is only a lower bound for the time, but it lies above
+		 * the whole interval `best`. So it serves as an upper bound for
+		 * the time that `best` describes. Take the time of `other`, and
+		 * mark the result as doubted.
 		 */
 		best.time = other.time;
 		best.carried = false;
@@ -90,9 +91,10 @@ struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 	}
 	if (overrules(&other, &best)) {
 		/*
-		 * Each leader's clock starts above the times of earlier
-		 * leaders. `other` has the later time, so it may also be given
-		 * the later leader's term (epoch).
+		 * `other` has the later time, but may have an older epoch
+		 * (leader's term). Give it the newer epoch. That is safe,
+		 * because each leader's clock starts above the times of earlier
+		 * leaders.
 		 */
 		if (other.epoch < best.epoch) {
 			other.epoch = best.epoch;

@@ -317,9 +317,12 @@ static void flush_snapshot(struct raft *raft, uint32_t to, struct progress *p)
 {
 	if (raft->now.raw_ns >= p->snapshot_again_raw_ns) {
 		snapshot_send(raft, to, p);
-		/* The host may send an older snapshot than the header names. If
-		 * the peer refuses this empty append, its hint tells how far it
-		 * has come. */
+		/*
+		 * The core sends only the snapshot's header, and the I/O code
+		 * may then stream an older snapshot. So also send an append
+		 * without entries. If the peer refuses that append, its answer
+		 * tells how far its log reaches.
+		 */
 		if (raft->config.recalls)
 			send_append(raft, to, p, raft->log.base.index, 0);
 	}
@@ -375,10 +378,13 @@ static bool takes_recalled(const struct progress *p)
 }
 
 /*
- * Serves a follower whose next entry is only on our disk. A heartbeat to it
- * names the entry before next_index as its previous entry. The follower then
- * refuses the heartbeat if an earlier message was lost. The term of that
- * previous entry must be read from the disk too.
+ * Serves a follower whose next entry has left our memory, and is only on our
+ * disk.
+ *
+ * A heartbeat to this follower names the entry before next_index as its
+ * previous entry. That reveals a lost message, because the follower then
+ * refuses the heartbeat. Such a heartbeat can be sent only after that entry's
+ * term has been read from the disk.
  */
 static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
 {
@@ -396,8 +402,10 @@ static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
 	}
 }
 
-/* Sends one message with the first of these entries. Returns how many entries
- * it carries. */
+/*
+ * Sends as many of the `left` entries as fit into one message, at least one.
+ * Returns how many were sent.
+ */
 static uint32_t send_recalled(struct raft *raft, uint32_t to,
 			      struct progress *p,
 			      const struct raft_entry *entries, uint32_t left)

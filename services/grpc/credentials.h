@@ -31,8 +31,11 @@ bool credentials_check(const struct config *config);
  * credentials_load(). */
 RFS_MUST_USE enum rfs_err credentials_print(const struct config *config);
 
-/* credentials_load() in two steps, for two processes: the first reads the files
- * and appends the result to `out`; the second makes the context from that. */
+/*
+ * These two split credentials_load() between two processes. credentials_pack()
+ * reads the certificate and key files, and appends their content to `out`.
+ * credentials_unpack() makes the TLS context from those bytes.
+ */
 RFS_MUST_USE enum rfs_err credentials_pack(const struct config *config,
 					   BIO *out);
 RFS_MUST_USE enum rfs_err credentials_unpack(const void *packed, size_t bytes,

@@ -257,8 +257,9 @@ void state_discard_old(struct state *state);
  */
 uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes);
 /*
- * Returns how many of the reserve_bytes, which are otherwise kept free, may be
- * used for data that a mount has already accepted from a program (rule D21).
+ * reserve_bytes of the disk are normally kept free. Returns how much of that
+ * reserve may be used for writes that a mount has already acknowledged to a
+ * program (rule D21).
  */
 uint64_t state_accepted_bytes(uint64_t reserve_bytes);
 

@@ -55,8 +55,8 @@ struct dispute_party {
 };
 
 /*
- * A source's contradiction of our error bound, while all sources are asked
- * again. All zero if there is none.
+ * A dispute: one source has contradicted our error bound, and all sources are
+ * being asked again. All zero if no dispute is open.
  */
 struct dispute {
 	bool open;
@@ -76,16 +76,17 @@ void dispute_note_answer(struct timesync *t, struct peer *peer,
 
 /*
  * Returns true if the node t->peers[index] contradicts our time, and must be
- * ignored for now. After a contradiction all sources are asked again, and the
- * node is ignored until they have answered. Otherwise the two nodes that answer
- * first would form a majority.
+ * ignored for now. A contradiction makes us discard the earlier answers and ask
+ * all sources again. The node is ignored until those sources have answered.
+ * Otherwise the first two answers alone could form a majority.
  */
 bool dispute_defers(const struct timesync *t, uint32_t index);
 
 /*
- * Ends the dispute if the source that contradicted our error bound is refuted.
- * Call it after a source selection that has kept our own last interval for the
- * time. `confirmed` means that a majority has confirmed that interval.
+ * Ends an open dispute if the source that contradicted our error bound has been
+ * proved wrong. Call it after each source selection that has not replaced our
+ * own time interval. `confirmed` is true if a majority of the sources agrees
+ * with that interval.
  */
 void dispute_settle(struct timesync *t, int64_t raw_ns, bool confirmed);
 

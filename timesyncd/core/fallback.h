@@ -67,9 +67,9 @@ struct fallback {
 	 */
 	uint64_t bounded_epoch;
 	/*
-	 * A recent time that readers may have seen. If the clock falls behind
-	 * it, that is counted as a jump. It is reset whenever a jump is
-	 * counted.
+	 * The lower bound of a recent time that readers may have seen; 0 if
+	 * there is none. A clock that later falls behind this time has jumped
+	 * back. The field is reset after each such jump.
 	 */
 	int64_t floor_ns;
 };

@@ -25,14 +25,17 @@
 
 /* All zero if no leap second is known. */
 struct leap {
-	/* The announced leap second, until its window opens. */
+	/*
+	 * The kind of leap second that is announced. It is cleared a few
+	 * seconds before the leap, when leap_open() succeeds.
+	 */
 	enum timesync_leap armed;
 	/* The midnight of that leap second, in UTC. */
 	int64_t midnight_ns;
 	/*
-	 * The "window" is the few seconds around a leap second. step_ns is the
-	 * step of Unix time in the last window; 0 if there was no window.
-	 * begin_ns and end_ns are that window's limits in raw time.
+	 * The step of Unix time at the last leap second; 0 if there was none.
+	 * begin_ns and end_ns are the raw times that limit the "window", the
+	 * few seconds around that leap second.
 	 */
 	int64_t step_ns;
 	int64_t begin_ns, end_ns;
@@ -53,8 +56,10 @@ enum leap_phase {
 	LEAP_FAR,
 	/* The published time may be smeared, and so differ from UTC. */
 	LEAP_NEAR,
-	/* In addition, intervals may cover the times both with and without the
-	 * leap. */
+	/*
+	 * As for LEAP_NEAR. Also, the error bound may be widened to cover the
+	 * time both with and without the leap second.
+	 */
 	LEAP_WINDOW,
 };
 enum leap_phase leap_phase_at(int64_t line_ns);

@@ -168,10 +168,9 @@ static const char *fault_of(struct standing standing)
 
 /*
  * Returns the server of the pool `entry` that should be replaced; NULL if there
- * is none. Among the faulty servers, only those are considered with which the
- * fewest other servers agree. A server must also have given LINEUP_STRIKES bad
- * answers in a row. If several remain, the one with the largest error is
- * chosen.
+ * is none. The candidates are the faulty servers that agree with the fewest
+ * other servers. A candidate counts only after LINEUP_STRIKES bad answers in a
+ * row. The candidate with the largest error is chosen.
  */
 static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
 {
@@ -743,8 +742,11 @@ static bool all_have_answered(const struct lineup *lineup)
 	return true;
 }
 
-/* During an outage, the pause between two replacements doubles, because the
- * core sends a burst of requests to each new server. */
+/*
+ * Replaces an NTP server that gives no time by a spare one. Each new server
+ * gets a burst of requests. So the pause between two replacements doubles until
+ * all servers have answered.
+ */
 bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns)
 {
 	struct lineup_seat *seat = find_failed(lineup);

@@ -348,10 +348,13 @@ static enum evidence_rank rank_needed(const struct meshdate *d)
 }
 
 /*
- * Returns the date nearest to now_ns that the verdict `v` allows. v->floor_ns
- * is the earliest allowed date, and votes for a far earlier date are ignored.
- * Such votes could move the date only as far back as that floor. The hosts'
- * clocks would then be corrected to the floor, and their votes would be lost.
+ * Returns the date nearest to now_ns that the verdict `v` allows. The result is
+ * normally not before v->floor_ns, the earliest allowed date.
+ *
+ * If the hosts' clocks vote for a date far before that floor, the vote is
+ * ignored. Following the vote would move the date only to the floor. The hosts'
+ * clocks would then be corrected to the floor too, and the date that they
+ * showed would be lost.
  */
 static int64_t allowed_ns(const struct meshdate *d,
 			  const struct evidence_verdict *v, int64_t now_ns)
@@ -368,11 +371,12 @@ static int64_t allowed_ns(const struct meshdate *d,
 }
 
 /*
- * Returns by how much the cluster's date was set too far ahead when its time
- * began; usually 0. If no wall clock has a usable date, the time begins at the
- * latest date that a host has saved. Hosts that boot later may outvote that
- * saved date while it is unconfirmed. The result is the outvoted date minus the
- * saved date that is accepted now.
+ * If no wall clock has a usable date, the cluster starts from the latest date
+ * that a host has saved. That saved date may be wrong. While it is unconfirmed,
+ * hosts that boot later can outvote it.
+ *
+ * Returns how far the outvoted date lies after the saved date that is accepted
+ * now; 0 if no date was outvoted.
  */
 static int64_t excess_ns(const struct meshdate *d, uint32_t heard,
 			 const struct evidence_verdict *v, int64_t began_ns)
@@ -467,9 +471,12 @@ enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
 			learn(d, d->known_epoch, d->origin, EVIDENCE_MAJORITY);
 		return EVIDENCE_NONE;
 	}
-	/* The date must move. Compute the new date from the exact votes,
-	 * without their allowance for drift. Otherwise the date would stop at
-	 * the edge of that allowance, and would soon have to move again. */
+	/*
+	 * The date must move. The first tally has widened each vote to allow
+	 * for clock drift. Tally again with the exact votes. Otherwise the date
+	 * would move only to the edge of the widened votes, and would soon have
+	 * to move again.
+	 */
 	tally_running(d, heard, now_ns, false, &t);
 	verdict = evidence_weigh(&t.evidence);
 	*to_ns = allowed_ns(d, &verdict, from_ns);

@@ -9,9 +9,9 @@
 #include "timesyncd/core/reference.h"
 
 /*
- * After a kiss of death RATE, the gap between requests is halved again after a
- * number of good answers. These are the limits of that number. Each kiss
- * doubles it, even the first kiss.
+ * An NTP server sends the kiss of death RATE to ask for a longer gap between
+ * requests. The gap is halved again after good_needed good answers. Each kiss
+ * doubles good_needed. These are its initial and its largest value.
  */
 #define GOOD_NEEDED_LEAST 2u
 #define GOOD_NEEDED_MOST  256u

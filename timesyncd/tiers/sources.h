@@ -69,8 +69,10 @@ struct sources_host {
 	/* Gets the HOSTS packet for sources_list(), or NULL if no answer came.
 	 * The callee frees `body`. */
 	void (*listed)(void *ctx, uint32_t id, DistributedFs__TierBody *body);
-	/* Reports which version of the cluster's members an answer states.
-	 * heard() follows. */
+	/*
+	 * Called before heard() if an answer names the version of the cluster's
+	 * member list that the source knows.
+	 */
 	void (*hinted)(void *ctx, uint32_t id, uint64_t index,
 		       uint64_t cluster);
 	/* Gets the HOSTS packet for sources_fetch(), or NULL if no answer came.

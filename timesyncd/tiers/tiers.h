@@ -34,8 +34,10 @@ struct tiers_host {
 	/* Returns the clock that users read. It is called with
 	 * exchanges.ctx. */
 	const struct timesync_clock *(*shown)(void *ctx);
-	/* Returns the clock of `timeline` for followers. It is called with
-	 * exchanges.ctx. */
+	/*
+	 * Returns the cluster's internal time, as the clock that is sent to
+	 * followers. It is called with exchanges.ctx.
+	 */
 	const struct timesync_clock *(*served_timeline)(void *ctx);
 	/*
 	 * Borrowed. fallback->lost, which says that UTC is lost, is sent to

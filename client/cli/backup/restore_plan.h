@@ -70,10 +70,10 @@ RFS_MUST_USE bool restore_plan_begin(struct restore_plan *plan);
 void restore_plan_free(struct restore_plan *plan);
 
 /*
- * Sets `seen` in those files of a batch (restore_part.h) that are not to be
- * created. Call it for the batches in order; `number` is the position of the
- * batch's first file among all batched files. A later pass over the batches
- * gets the same answers.
+ * Marks the files of a batch (restore_part.h) that the restore will skip, by
+ * setting their `seen`. Call it for the batches in order. `number` is the count
+ * of files in all earlier batches. A second pass over the batches marks the
+ * same files.
  */
 void restore_plan_batch(struct restore_plan *plan,
 			const struct restore_tree *batch, uint64_t number);

@@ -50,7 +50,10 @@ struct undelete_choice {
 	 * before the chosen deletion.
 	 */
 	uint64_t earlier_count;
-	/* The last of those earlier names was removed after this time. */
+	/*
+	 * The newest of the removals counted in earlier_count happened after
+	 * this cluster time.
+	 */
 	int64_t earlier_ns;
 	/*
 	 * The number of names that a program seems to have removed in its
@@ -58,7 +61,8 @@ struct undelete_choice {
 	 */
 	uint64_t tidied_count;
 	/*
-	 * The first of the names in tidied_count was removed after this time.
+	 * The oldest of the removals counted in tidied_count happened after
+	 * this cluster time.
 	 */
 	int64_t tidied_ns;
 	uint64_t others_count; /* names that belong to other users */

@@ -25,9 +25,9 @@ struct undelete_step {
 };
 
 /*
- * Returns the names at the start of `names` that were removed in the same step
- * as names[0]. These have the same then.stamp_ns, the time of the last kept
- * state of the tree that has them. `names` must be sorted by that time.
+ * A step is a group of names that were removed between the same two kept states
+ * of the tree. Returns the step that begins with names[0]. `names` must be
+ * sorted by then.stamp_ns, the time of the last state that has the name.
  */
 struct undelete_step undelete_work_step(struct undelete_name *const *names,
 					size_t count);
@@ -57,9 +57,9 @@ enum undelete_work undelete_work_between(struct undelete_tree *tree,
 					 const struct undelete_name *later);
 
 /*
- * Returns true if a program briefly created or renamed files below `dir` just
- * when the names of `step` were removed. That program has then probably removed
- * them.
+ * Returns true if a program has probably removed the names of `step` as part of
+ * its normal work. The sign of that is a short burst of files created or
+ * renamed below `dir`, at the time of the removals.
  */
 bool undelete_work_explains(struct undelete_tree *tree,
 			    const struct undelete_step *step,

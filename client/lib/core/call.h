@@ -118,9 +118,9 @@ struct call {
 	/* Private to exchange.c. */
 	enum call_need need;
 	/*
-	 * A call must not change a file whose lock was lost (fences.h), so the
-	 * file names in the call are looked up and checked first. This is the
-	 * session in which that check was made.
+	 * The session in which the call's file names were checked for lost
+	 * locks (fences.h). The check is needed because a call must not change
+	 * a file whose lock was lost.
 	 */
 	uint64_t checked_in;
 	unsigned int names_checked;
@@ -145,10 +145,11 @@ struct call {
 	bool expired;	  /* its time limit has ended it */
 	int64_t begun_ns; /* when it was put in flight */
 	/*
-	 * The sequence number of a change that the client has given up; 0 if
-	 * there is none to wait for. That change must not take effect after
-	 * this call. So this call is sent only when it can acknowledge that
-	 * number, which needs all older changes to have ended.
+	 * The client may have given up an earlier change whose outcome is
+	 * unknown. This is that change's sequence number, or 0. That change
+	 * must not take effect after this call. This call prevents that by
+	 * acknowledging the number. It can do so only when all older changes
+	 * have ended, so it is not sent before then.
 	 */
 	uint64_t after_seq;
 	int64_t retry_ns;

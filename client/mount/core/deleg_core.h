@@ -50,8 +50,9 @@ struct deleg_core_now {
 /* A period during which the cluster certainly keeps the delegation (H8). */
 struct deleg_core_lease {
 	/*
-	 * The period begins just before the mount first sent the latest request
-	 * that the cluster has accepted. Resends of that request do not count.
+	 * When the lease began. Each request that the cluster accepts renews
+	 * the lease. The lease then counts from just before the mount sent that
+	 * request for the first time.
 	 */
 	struct deleg_core_now start;
 	int64_t whole_ns;
@@ -196,7 +197,10 @@ struct deleg_core {
 	/* The most bytes of a batch that one request carries; adapted to the
 	 * speed of the link. */
 	size_t slice_bytes;
-	/* The capacity of a batch, if long_batches is set. */
+	/*
+	 * The most bytes in one batch of changes. It applies only if the
+	 * cluster accepts long batches (long_batches).
+	 */
 	size_t batch_bytes;
 	bool is_log_full; /* the last batch got NOSPC */
 	/*
@@ -207,10 +211,10 @@ struct deleg_core {
 	 */
 	bool is_late;
 	/*
-	 * True if the mount may end the delegation without a further question
-	 * to the cluster. The question is needed if the lease is over and the
-	 * write cache has data from before its end. The mount then asks whether
-	 * that data may still be sent (H13).
+	 * A delegation's lease may run out while the write cache still has
+	 * older data. Before the mount ends that delegation, it must ask the
+	 * cluster whether that data may still be sent (H13). This flag is true
+	 * once that question is answered, or is known to be unnecessary.
 	 */
 	bool may_end;
 
@@ -222,8 +226,8 @@ struct deleg_core {
 	struct deleg_core_stream {
 		uint64_t unsynced_bytes; /* written since the last fsync */
 		/*
-		 * The value of unsynced_bytes at the last fsync at which it was
-		 * not 0.
+		 * The bytes that were written between the last two fsync calls.
+		 * An fsync with no new data does not count.
 		 */
 		uint64_t synced_bytes;
 		/* Writes up to this length are sent inside their batch, and
@@ -267,9 +271,10 @@ struct deleg_core {
 	int64_t not_before_raw_ns;
 	struct recall_pause pause;
 	/*
-	 * When a delegation last ended because another client wanted it, after
-	 * this mount had done enough work under it and its programs had
-	 * finished.
+	 * Raw time at which this mount last gave up a delegation because
+	 * another client wanted it. It is set only if the mount had made enough
+	 * changes under that delegation, and no program was still making
+	 * changes.
 	 */
 	int64_t handed_raw_ns;
 	struct deleg_walk walk;
@@ -358,10 +363,10 @@ int64_t deleg_core_gather_ns(const struct deleg_core *core);
 bool deleg_core_is_idle(const struct deleg_core *core);
 
 /*
- * Only for deleg_core_acquire.c and deleg_core_flush.c: schedules the return of
- * a delegation that the mount does not use. That is not possible if `number` is
- * 0 (unknown), or if another return is pending. The mount then waits until the
- * cluster asks for the delegation back.
+ * Schedules the return of a delegation that the mount does not use. Only
+ * deleg_core_acquire.c and deleg_core_flush.c call this. Nothing is scheduled
+ * if `number` is 0 (unknown), or if another return is pending. The mount then
+ * waits until the cluster asks for the delegation back.
  */
 void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
 

@@ -192,8 +192,11 @@ enum deleg_core_lookup_step {
 	/* Get the attributes of `ino` from the cluster, and put the result into
 	 * `err` and `attr`. */
 	DELEG_CORE_LOOKUP_ATTR,
-	/* Get the attributes of `ino` from the cluster again, and use them as
-	 * the answer. */
+	/*
+	 * The cluster's answer to the lookup may lack recent changes of this
+	 * mount. Get the attributes of `ino` from the cluster once more, and
+	 * use them as the answer.
+	 */
 	DELEG_CORE_LOOKUP_AGAIN,
 };
 

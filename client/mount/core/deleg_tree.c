@@ -469,9 +469,9 @@ static bool can_change_adopted(struct deleg_tree *tree,
 }
 
 /*
- * The command overwrites or truncates a range of the file. Returns how many
- * bytes of that range were written under the delegation, at offsets from
- * adopted.old_bytes on. Returns 0 unless the file has a struct adopted.
+ * Returns how many bytes of new data the command overwrites or truncates. New
+ * data is data that was written under the delegation, at or after the offset
+ * adopted.old_bytes. Returns 0 if the file has no struct adopted.
  */
 static uint64_t new_bytes_under(struct deleg_tree *tree,
 				const struct command *command)
@@ -841,9 +841,10 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 	struct adopted data;
 
 	/*
-	 * attr->version must be a log index, but inode->version is only the
-	 * tree's own number of a change. So the version is 0, unless the file's
-	 * attributes were copied from the cluster (it is "adopted").
+	 * attr->version must be a log index. inode->version cannot be used,
+	 * because this tree numbers its changes locally. A file whose
+	 * attributes were copied from the cluster reports the version in its
+	 * struct adopted. Any other inode reports version 0.
 	 */
 	if (!find_adopted(tree, inode->ino, &data))
 		data = (struct adopted){.new_allocated_bytes =

@@ -1,11 +1,18 @@
-/* The poll for recalls, and the pauses around it. */
+/*
+ * Builds the poll by which a mount learns of recalls: the cluster's requests to
+ * give back a delegation or a lease. Also decides how long to pause between
+ * polls.
+ */
 #include "client/mount/core/recall.h"
 
 #include <sys/param.h>
 
 #define RETRY_NS (100 * NS_PER_MS)
-/* The pause after the same recall has come twice. The node repeats a recall at
- * once while the return is under way. */
+/*
+ * The node answers each poll with the same recall until the mount has given the
+ * recalled object back. To avoid a busy loop, the mount pauses this long after
+ * a repeated recall.
+ */
 #define REPEATED_NS (10 * NS_PER_MS)
 
 void recall_request(const struct recall *recall,
@@ -41,10 +48,10 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		recall->index = reply->raft_index;
 	}
 	/*
-	 * After the recall of a lease, the next poll needs no pause. A
-	 * repetition could not be recognised anyway, because all recalls of one
-	 * lease have the same number. The code for leases itself delays the
-	 * next poll until it has given the inodes back.
+	 * Other kinds of recall cause a pause if they are repeated. Recalls of
+	 * a lease do not. They all carry the lease's number, so a repetition
+	 * looks like a new recall. No pause is needed either: the mount polls
+	 * again only after it has given the leased inodes back.
 	 */
 	if (recall->kind == RECALL_LEASE)
 		return 0;
@@ -73,10 +80,10 @@ void recall_polls_init(struct recall_polls *all)
 }
 
 /*
- * A new poll asks for the wanted kinds of recall, and also for the kinds of the
- * open polls that it replaces. So the set of kinds only grows. As there are
- * four kinds, a poll is replaced at most three times in a row, however often
- * `wanted` changes.
+ * Begins a new poll if the open polls do not ask for all kinds of recall in
+ * `wanted`. The new poll replaces the open ones, and asks for their kinds too.
+ * So each replacement adds a kind. There are four kinds, so at most three
+ * replacements follow each other.
  */
 int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 		      DistributedFs__FileRequest *request)

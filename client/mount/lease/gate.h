@@ -26,8 +26,10 @@ typedef void gate_answer(void *request, const struct raftfs_attr *attr);
 void gate_init(struct leases *leases);
 /* Fails the waiting requests. Call it after leases_stop(). */
 void gate_stop(struct leases *leases);
-/* Call after the unmount, which ends any drop of a name that still waits in the
- * kernel. */
+/*
+ * Call this after the unmount. A thread may be blocked while it asks the kernel
+ * to drop a cached name, and only the unmount ends that wait.
+ */
 void gate_fini(struct leases *leases);
 
 /*

@@ -41,9 +41,10 @@ struct versions {
 };
 
 /*
- * Begins a walk at the extents that end after `offset`. after_ns lets a walk
- * continue within the old versions of one extent. If an extent ends at offset +
- * 1, its versions with timestamps up to after_ns are skipped.
+ * Begins a walk over the extents that end after `offset`. Pass 0 as after_ns to
+ * get all their versions. To resume an interrupted walk, pass a timestamp. The
+ * walk then skips the versions up to that timestamp, but only for the extent
+ * that ends at offset + 1.
  */
 void versions_begin(struct versions *walk, struct kv *kv, uint64_t map,
 		    uint64_t offset, int64_t after_ns);

@@ -62,8 +62,8 @@ struct nameindex {
 	struct listing *listings;
 	/*
 	 * The watched directory whose tree is being read into the index. It is
-	 * 0 while `listings` has no watched tree, but only directories that the
-	 * journal reports as renamed.
+	 * 0 if `listings` has only directories that were queued because of a
+	 * rename.
 	 */
 	uint64_t listed_for;
 	size_t bytes;

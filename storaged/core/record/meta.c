@@ -24,8 +24,9 @@
 #define META_IMAGE_BYTES    (4 + 23 * 8)
 
 /*
- * Returns the size of a record of this version, without the optional fields.
- * Each version before the last added one field of 8 bytes.
+ * Returns the size of a record of this format version, without the optional
+ * fields. Below META_VERSION, each version is 8 bytes longer than the one
+ * before.
  */
 static size_t image_bytes(uint32_t version)
 {

@@ -142,9 +142,9 @@ bool quota_usage_has_holds(struct kv *kv, enum quota_usage_kind kind,
 
 /*
  * Returns OK if these additional files and bytes will soon fit into the quota,
- * otherwise DQUOT. Reserved room counts as free, and so do removed files that
- * wait to be freed. Those files count as used if their counters have not
- * changed for QUOTA_USAGE_PATIENCE_NS before ts_ns.
+ * otherwise DQUOT. Reserved room counts as free. So does the room of removed
+ * files that wait to be freed, unless that freeing has stalled. It has stalled
+ * if leaving_ts_ns is more than QUOTA_USAGE_PATIENCE_NS before ts_ns.
  */
 RFS_MUST_USE enum rfs_err quota_usage_room_soon(struct kv *kv,
 						enum quota_usage_kind kind,

@@ -101,8 +101,8 @@ bool reservation_next_hold(struct kv *kv, uint64_t *hold)
 }
 
 /*
- * The quota of a reservation may no longer exist, because a quota ends when its
- * directory is removed.
+ * A reservation may name a quota that no longer exists, because a quota ends
+ * when its directory is removed.
  */
 void reservation_release_all(struct kv *kv, uint64_t hold)
 {

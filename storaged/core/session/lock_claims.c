@@ -109,10 +109,13 @@ static bool add_taken(struct locktable *taken, const struct lock *lock)
 }
 
 /*
- * Adds the table's granted locks to the claim, an expired session's right to
- * get its locks back. Returns false if the claim must end. A mount may abandon
- * its new session (the heir) before using it. So the claim stays available
- * until the heir sends a command with a sequence number.
+ * A claim is an expired session's right to get its locks on a file back. This
+ * function records in the claim the locks that `table` grants. Returns false if
+ * the claim must end.
+ *
+ * claim->heir is the new session that has got the locks back. The mount may
+ * still abandon that session, and then needs the claim again. So the claim
+ * lasts until the heir sends a command with a sequence number.
  */
 static bool goes_on(const struct apply *a, struct claim *claim,
 		    const struct locktable *table)

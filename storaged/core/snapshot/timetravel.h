@@ -43,15 +43,19 @@ enum timetravel_doubt {
 struct timetravel_question {
 	int64_t at_ns;
 	bool relative;	/* at_ns was computed from the present cluster time */
-	/* The last log entry was made after the request came. */
+	/*
+	 * True if a log entry was applied that is newer than the request. The
+	 * log has then passed the time at which the request came.
+	 */
 	bool had_entry;
 };
 
 struct timetravel_answer {
 	struct moment moment;
 	/*
-	 * The state that was found may lack the changes from the last behind_ns
-	 * before at_ns. It is 0 if the state lacks no change.
+	 * The state that was found may be older than the requested time.
+	 * Changes made in the last behind_ns before that time may be missing
+	 * from it. 0 if no change is missing.
 	 */
 	int64_t behind_ns;
 	enum timetravel_doubt doubt;

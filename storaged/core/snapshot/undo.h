@@ -139,9 +139,10 @@ void undo_replace_extent(struct apply *a, const struct undo_extent *saved,
 			 uint64_t old_chunk);
 
 /*
- * Clears away the undo records of the ended past state at ts_ns. Each passes to
- * the previous state if that state needs it, and is otherwise deleted. Each
- * record takes 1 from *budget. Returns true if no record is left.
+ * Removes the undo records of the past state at ts_ns, which is no longer kept.
+ * A record moves to the next older state if that state needs it. Otherwise the
+ * record is deleted. Each record takes 1 from *budget. Returns true if no
+ * record is left.
  */
 bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget);
 

@@ -10,8 +10,8 @@
 #include "common/check.h"
 
 /*
- * Within this time after a step of cluster time, timesyncd has noticed the step
- * and withdrawn its clock's earlier vote.
+ * A step of cluster time makes the earlier votes of wall clocks out of date.
+ * timesyncd needs at most this long to notice the step and withdraw its vote.
  */
 #define SEEN_NS (5 * NS_PER_SEC)
 
@@ -227,10 +227,11 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 	};
 
 	/*
-	 * A step back breaks the order of ctimes (F6), so slewing is preferred.
-	 * Small steps back are allowed only for a date that the administrator
-	 * set, or to undo the downtime that a cold start guessed. Otherwise the
-	 * date must be far off.
+	 * slewed_ns is the largest backward correction that is slewed; a larger
+	 * one is a step. A step back breaks the order of ctimes (F6), so the
+	 * limit is normally high. It is low in two cases: the administrator has
+	 * set the date, or the correction only undoes the downtime that was
+	 * guessed at a cold start.
 	 */
 	verdict.slewed_ns =
 		all.rank == EVIDENCE_WORD ||

@@ -50,9 +50,10 @@ struct cache_write {
 	/* log index of the write's command; 0 until it is committed */
 	uint64_t committed_index;
 	/*
-	 * The first session of the mount in which this write must no longer be
-	 * committed; later sessions are barred too. It is set if another client
-	 * had changed the file before that session began. Otherwise it is 0.
+	 * If another client changes the file before the mount opens a new
+	 * session, this write must not be committed any more. This is that new
+	 * session; the ban also holds for all later sessions. 0 if there is no
+	 * ban.
 	 */
 	uint64_t barred_session;
 	/*

@@ -35,8 +35,9 @@ struct oracle {
 	 */
 	int64_t right_ns;
 	/*
-	 * True if most nodes have the right date. A node that is down counts
-	 * too if it boots with that date while the cluster still waits for it.
+	 * True if most nodes have the right date. A node that is down counts as
+	 * right if it will boot with the right date before the cluster stops
+	 * waiting for it.
 	 */
 	bool most_are_right;
 	/*

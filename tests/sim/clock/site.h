@@ -38,7 +38,10 @@ struct site_policy {
 	int64_t step_threshold_ns;
 	int64_t step_limit;
 	int64_t max_change_ns;
-	/* If one of the next three is 0, the file does not set that option. */
+	/*
+	 * For the next three fields, 0 leaves the option out of the host's
+	 * configuration file.
+	 */
 	int64_t max_slew_ppm;
 	int64_t void_after_ns;
 	int64_t bound_growth_ppm;
