@@ -93,8 +93,9 @@ enum filetime_move {
 struct filetime_order {
 	enum filetime_move move;
 	/*
-	 * The order is valid only while filetime.line.serial has this value,
-	 * that is, until another order is applied.
+	 * The value that filetime.line.serial must have when this order is
+	 * applied. Each applied order changes that value, so an outdated order
+	 * is refused.
 	 */
 	uint32_t serial;
 	int64_t amount_ns;
@@ -109,19 +110,25 @@ struct filetime_order {
 struct filetime filetime_advance(struct filetime time, int64_t elapsed_ns);
 
 /*
- * Like filetime_advance(), for the first log entry of a new epoch, in which the
- * log's timestamps follow another node's clock. The timestamps may then jump
- * forward to the wall clock. A positive shift (file time minus timestamp) may
- * have made up for the same lag already. So the shift is reduced by the size of
- * the jump, at most to 0. That is done only while time.line.serial is 0.
+ * Like filetime_advance(), for the first log entry of a new epoch. From that
+ * entry on, the log's timestamps follow another node's clock.
+ *
+ * If the old timestamps lagged behind the wall clock, the new ones may jump
+ * forward. The shift (file time minus timestamp) may already make up for that
+ * lag, and file time must not gain it twice. So a positive shift is reduced by
+ * the size of the jump, but not below 0. This is done only while
+ * time.line.serial is 0.
  */
 struct filetime filetime_enter_epoch(struct filetime time, int64_t elapsed_ns);
 
 /*
  * Sets the target towards which the shift (file time minus log timestamp)
- * slews. Does nothing unless time->line.serial is 0. The shift jumps to the
- * target if the target is more than FILETIME_STEP_NS ahead, or if step_back is
- * set. File time can go back only with step_back.
+ * slews. If the target is more than FILETIME_STEP_NS ahead, or if step_back is
+ * set, the shift jumps there instead. File time can go back only with
+ * step_back.
+ *
+ * This function does nothing once filetime_steer() has taken over, that is,
+ * once time->line.serial is not 0.
  */
 void filetime_aim(struct filetime *time, int64_t target_ns, bool step_back);
 

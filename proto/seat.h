@@ -43,9 +43,10 @@ struct seat_rival {
 	struct seat_claim claim;
 	int64_t until_raw_ns; /* when the rival is forgotten */
 	/*
-	 * Each refusal of a process sends a numbered check to the process that
-	 * was accepted as the peer, to see whether that one still runs. This is
-	 * the number of the check for this rival's first refusal.
+	 * Whenever this node refuses a rival, it sends a numbered check to the
+	 * process that it has accepted as the peer. An answer shows that the
+	 * accepted process still runs. This field is the number of the check
+	 * that was sent when this rival was first refused.
 	 */
 	uint64_t check;
 	bool is_clone;

@@ -28,8 +28,10 @@ struct supervised_events {
 	 * shared-memory page or of a link. If the callback returns true, it has
 	 * taken ownership of fd; otherwise fd is closed. May be NULL. */
 	bool (*handed)(void *ctx, const struct handout *handout, int fd);
-	/* Called after the last of several handouts that arrived together. May
-	 * be NULL. */
+	/*
+	 * The supervisor may send several descriptors together. This is called
+	 * after handed() was called for the last of them. May be NULL.
+	 */
 	void (*handed_all)(void *ctx);
 	/* Called when the supervisor is gone, which was logged. The daemon must
 	 * stop. */

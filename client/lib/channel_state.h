@@ -197,11 +197,12 @@ void channel_plan_dial(const struct channel *channel, struct dial *dial,
 		       int64_t now_ns, int64_t limit_ns);
 
 /*
- * Looks for another node, with a *dial from channel_plan_dial(), and releases
- * the lock meanwhile. The channel keeps its present link. If the client runs on
- * a node, the search skips that node. is_at_host says that the client has
- * failed over to another node; the search then skips that node too. Afterwards
- * the caller calls channel_move(), or frees dial->link.
+ * Looks for another node, while the channel keeps its present link. *dial must
+ * come from channel_plan_dial(). The lock is released during the search.
+ *
+ * A client that runs on a node skips that node. Set is_at_host if the client
+ * has failed over, to skip the node that it uses now as well. Afterwards the
+ * caller must call channel_move(), or free dial->link.
  */
 RFS_MUST_USE enum rfs_err channel_search(struct channel *channel,
 					 struct dial *dial, bool is_at_host);
@@ -217,10 +218,10 @@ bool channel_move(struct channel *channel, const struct dial *dial,
 /* --- channel_balance.c --- */
 
 /*
- * Handles the information about load in a notice from the node. Returns true if
- * the notice invites the client to move to another node, and the client
- * accepts. The present node may be delaying writes, to commit many together.
- * The caller must then ask it to commit and answer them now.
+ * A node's notice may invite the client to move to a node with less load. This
+ * function handles that part of the notice, and returns true if the client
+ * accepts. The caller must then ask the present node to commit and answer any
+ * writes that it is delaying.
  */
 bool channel_take_balance_notice(struct channel *channel,
 				 const DistributedFs__FileReply *notice);

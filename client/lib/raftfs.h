@@ -347,9 +347,10 @@ struct raftfs_keeper {
 	 */
 	enum rfs_err (*removed)(void *ctx, uint64_t ino);
 	/*
-	 * Called when there is a new session: the old one has ended, or none
-	 * could be opened at first. All pins are lost, and removed files may be
-	 * gone. Check every open file, and pin those without a name.
+	 * Called when a new session has been opened, because the old one ended
+	 * or because the first attempt to open one failed. All pins are lost,
+	 * and removed files may be gone. The callback should check every open
+	 * file, and pin those that have no name.
 	 */
 	void (*reopened)(void *ctx);
 	void *ctx;
@@ -566,9 +567,12 @@ RFS_MUST_USE enum rfs_err raftfs_set_quota(struct raftfs *fs,
 #define RAFTFS_KEEP_BYTES 1u
 #define RAFTFS_KEEP_FILES 2u
 
-/* As raftfs_set_quota(), but the limit that `keep` names stays as it is, also
- * if another client changes it meanwhile. keep is 0 or one of the two values
- * above. If no limit is left, the quota is removed. */
+/*
+ * Like raftfs_set_quota(), but can leave one of the two limits unchanged.
+ * `keep` is 0, or the RAFTFS_KEEP_ flag of that limit. The kept limit is not
+ * overwritten even if another client changes it meanwhile. If no limit is left,
+ * the quota is removed.
+ */
 RFS_MUST_USE enum rfs_err raftfs_change_quota(struct raftfs *fs,
 					      const struct raftfs_quota *quota,
 					      unsigned keep);
@@ -670,9 +674,9 @@ struct raftfs_snapshot {
 	 */
 	int64_t behind_ns;
 	/*
-	 * The possible difference between cluster time and the node's system
-	 * clock; -1 if unknown. It is the present difference, plus any offset
-	 * that cluster time is known to have had at at_ns.
+	 * How far cluster time may differ from the node's system clock; -1 if
+	 * unknown. It is the sum of two parts: the difference between the two
+	 * clocks now, and any known error of cluster time at at_ns.
 	 */
 	int64_t clock_error_ns;
 	/*
@@ -689,7 +693,7 @@ struct raftfs_snapshot {
 enum raftfs_doubt {
 	RAFTFS_DOUBT_NONE = 0,
 	RAFTFS_DOUBT_SLEWING = 1,  /* cluster time is or was being corrected */
-	/* cluster time jumped over the time asked for */
+	/* Cluster time jumped over the time that was asked for. */
 	RAFTFS_DOUBT_SKIPPED = 2,
 	/* Cluster time passed the time asked for, and was then set back. */
 	RAFTFS_DOUBT_SET_BACK = 3,

@@ -126,9 +126,9 @@ struct conversation {
 	 */
 	struct applock_doubt *doubts;
 	/*
-	 * Clears the locks that the session may have on the files in `doubts`.
-	 * The thread that renews the session (`keeper`) calls this function, as
-	 * long as the renewals succeed in time. May be NULL.
+	 * A hook that releases any locks which unanswered requests may have
+	 * left on the files in `doubts`. The thread that renews the session
+	 * calls it, but only while the renewals succeed in time. May be NULL.
 	 */
 	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;
@@ -174,8 +174,10 @@ struct conversation {
 	 * the client is not a mount.
 	 */
 	struct succession *succession;
-	/* The call that opened the new session, during
-	 * guard.before_session(). */
+	/*
+	 * While guard.before_session() runs, this is the call that has opened
+	 * the new session. Otherwise it is NULL.
+	 */
 	struct call *opened;
 	/*
 	 * A session that was opened, but that guard.before_session() has
@@ -321,9 +323,9 @@ RFS_MUST_USE enum rfs_err session_version(struct raftfs *fs, uint64_t ino,
 					  uint64_t *version);
 
 /*
- * Call while a new session replaces one that has ended. Gets the log index of
- * the ended session's last command. If the cluster has forgotten that index,
- * the result is the index of the last command that was answered.
+ * Call it while a new session replaces one that has ended. Sets *index to the
+ * log index of the ended session's last command. The cluster may have forgotten
+ * that index. *index is then that of the last command that was answered.
  */
 RFS_MUST_USE enum rfs_err session_last_index(struct raftfs *fs,
 					     uint64_t *index);

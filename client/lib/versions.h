@@ -26,14 +26,14 @@ struct version {
 	struct raftfs_attr attr;
 	enum version_fate fate;
 	/*
-	 * Names the earlier tree that has this version, in the form that
-	 * raftfs_snapshot_find() takes. It is empty if no kept tree has the
-	 * version yet.
+	 * The earlier state of the tree that has this version, as a name or
+	 * time for raftfs_snapshot_find(). It is empty if the version is newer
+	 * than all states that the cluster keeps.
 	 */
 	char *at;
 	/*
-	 * That tree's time on the cluster's internal clock, which gives the
-	 * order of the trees.
+	 * The time of the earlier tree that `at` names, on the cluster's
+	 * internal clock. This time gives the order of the trees.
 	 */
 	int64_t stamp_ns;
 	/* The version ended between these two cluster times. Both are 0 for a

@@ -1,7 +1,9 @@
-/* A follower's answer to its leader: the entries that its disk holds, and what
- * the other parts of the core report. Events other than AppendEntries cause one
- * too: a finished write, a snapshot, a client on an idle node, or the end of a
- * reader lease. */
+/*
+ * Builds a follower's answer to its leader. The answer says which entries the
+ * follower's disk holds, and carries reports from other parts of the core. It
+ * is sent after AppendEntries. A finished write, a snapshot, a client on an
+ * idle node, or the end of a reader lease also causes an answer.
+ */
 #include "raftd/core/internal.h"
 
 #include <sys/param.h>

@@ -7,9 +7,10 @@
 bool raft_may_rescue(const struct raft *raft)
 {
 	/*
-	 * A rescue lets this node go on alone. A second rescue is allowed if
-	 * the log was damaged during the first. No peer is left to repair the
-	 * log, so the second rescue accepts the loss.
+	 * In a rescue, this node continues as the only member. Normally no
+	 * second rescue may begin during the first. The exception is a log that
+	 * was damaged meanwhile. No peer is left to repair that log, so a
+	 * second rescue must accept the loss.
 	 *
 	 * The entry with the newest membership must be durable, because the
 	 * next start must find this node among the members.

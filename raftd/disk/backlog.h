@@ -37,17 +37,16 @@ struct backlog_policy {
 	struct backlog_claim absent;
 	struct backlog_claim catching_up;
 	/*
-	 * Segments that no member needs stay for reuse, on two conditions. All
-	 * segment files together have at most this size, and the file system
-	 * keeps absent.free_bytes free. Three files always stay.
+	 * A limit for the total size of all segment files. Within this limit,
+	 * segments that no member needs are kept for reuse, as long as the file
+	 * system has absent.free_bytes free. Three files are always kept.
 	 */
 	uint64_t pool_bytes;
 	/*
-	 * The free space that the option storage.reserve demands by default;
-	 * UINT64_MAX if the user has set that option. `absent` and
-	 * `catching_up` include this amount in their free_bytes. On a
-	 * copy-on-write file system, the backlog replaces it by a larger amount
-	 * (common/os/cow.h).
+	 * The default value of the option storage.reserve; UINT64_MAX if the
+	 * user has set that option. This amount is a part of absent.free_bytes
+	 * and of catching_up.free_bytes. On a copy-on-write file system, the
+	 * backlog uses a larger amount in its place (common/os/cow.h).
 	 */
 	uint64_t default_reserve_bytes;
 };
@@ -68,7 +67,10 @@ struct backlog_place {
  * again each second, and when a segment leaves the log. */
 typedef void backlog_spare_made(void *ctx, int fd, enum rfs_err err);
 
-/* wal is borrowed for the call. All segments are kept until a policy is set. */
+/*
+ * Creates the backlog, which keeps old segments of the log. `wal` is borrowed
+ * for the call. No segment is removed before backlog_set_policy() is called.
+ */
 struct backlog *backlog_new(struct ev_loop *ev, struct work_pool *worker,
 			    const struct wal *wal, backlog_spare_made *made,
 			    void *ctx);

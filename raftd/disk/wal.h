@@ -125,7 +125,10 @@ RFS_MUST_USE enum rfs_err wal_create_spare(const char *dir,
 void wal_give_spare(struct wal *wal, int fd);
 bool wal_has_spare(const struct wal *wal);
 
-/* Bytes of records that still fit without a new spare. */
+/*
+ * Returns how many more bytes of records the log can take before it needs
+ * another segment file from wal_give_spare().
+ */
 uint64_t wal_room_bytes(const struct wal *wal);
 
 /* Updates the mark, which records how far the active segment is synced. Call it
@@ -151,7 +154,10 @@ RFS_MUST_USE enum rfs_err wal_wrap(struct wal *wal, uint64_t compact_to);
 /* Syncs of the log so far. */
 uint64_t wal_syncs(const struct wal *wal);
 
-/* Returns the size of all segments in the log, without the spare. */
+/*
+ * Returns the total size of the log's segments. The file that is prepared for
+ * the next segment does not count.
+ */
 uint64_t wal_bytes(const struct wal *wal);
 
 #endif

@@ -69,10 +69,11 @@ RFS_MUST_USE enum rfs_err wal_survey_mark(const struct wal_reading *reading,
 RFS_MUST_USE enum rfs_err wal_survey_floor(const struct wal_reading *reading,
 					   struct raft_floor *floor);
 /*
- * Finds a place after the damage at which reading may go on. That is allowed if
- * a snapshot covers every entry before that place, so that the damage loses
- * nothing. *last_index gets the log's last index there. Returns false if there
- * is no such place.
+ * The log is damaged at reading->end. This function looks for a later place
+ * from which reading can continue, and stores it in *at. A snapshot must cover
+ * every entry before that place, so that the damage loses nothing. *last_index
+ * gets the index of the last entry before that place. Returns false if there is
+ * no such place.
  */
 bool wal_survey_resume(const struct wal_reading *reading, struct wal_end *at,
 		       uint64_t *last_index);

@@ -45,10 +45,10 @@ void take_claim_modes(Csi__Capability *const *list, size_t count,
 		      char text[CONTEXT_MODES_BYTES]);
 
 /*
- * Fills *use with the settings for mounting a volume with this capability. The
- * context may list several access modes under CONTEXT_MODES. If the
- * capability's mode is among them, the mount gets the rights of all listed
- * modes.
+ * Fills *use with the settings for mounting a volume with this capability.
+ * `context` is the volume's map of strings from CSI. Its key CONTEXT_MODES may
+ * list several access modes. If the capability's mode is among them, the mount
+ * gets the rights of all listed modes.
  */
 RFS_MUST_USE bool take_use(struct rpc *rpc, const Csi__Capability *capability,
 			   Csi__Pair *const *context, size_t count,
@@ -58,7 +58,10 @@ RFS_MUST_USE bool take_use(struct rpc *rpc, const Csi__Capability *capability,
 Csi__Pair *take_context_pair(Csi__Pair *const *context, size_t count,
 			     const char *key);
 
-/* Sets the sizes of `spec`. `range` may be NULL. */
+/*
+ * Sets the size fields of *spec from the capacity range of a CSI request.
+ * `range` may be NULL.
+ */
 RFS_MUST_USE bool take_range(struct rpc *rpc, const Csi__Range *range,
 			     struct volume_spec *spec);
 

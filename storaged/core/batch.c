@@ -41,9 +41,9 @@ void batch_put(struct writer *w, const struct batch_part *part)
 }
 
 /*
- * A command in a batch must not have slices: data that is cut into several
- * chunks. Such chunks take consecutive ids, and the ids after the first belong
- * to the following commands of the batch.
+ * Returns true if the command may be part of a batch. A write whose data is cut
+ * into several chunks (slices) may not. It would need consecutive chunk ids,
+ * but in a batch the next ids belong to the following commands.
  */
 bool batch_takes(const struct command *command)
 {
@@ -192,9 +192,9 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 					  a->part_command);
 
 	/*
-	 * Report VERSION as INVALID. A batch always has a format at least as
-	 * new as its commands. So a command in an unknown format can only be
-	 * malformed.
+	 * A decoding error VERSION is reported as INVALID. This node knows the
+	 * batch's format, and no command in a batch has a newer format than the
+	 * batch. So a command in an unknown format can only be malformed.
 	 */
 	if (err == RFS_ERR_OK)
 		err = check(a, batch->target, a->part_command, part);
@@ -260,8 +260,9 @@ static enum rfs_err give_up(struct apply *a, struct lapsed *late,
 	a->result->value = a->part;
 	if (late != NULL) {
 		/*
-		 * Most errors become HOLD_LOST, because the client would take
-		 * some of them as a reason to try again.
+		 * The client would try again after some errors, but this
+		 * failure is final. So all errors except DQUOT and XDEV are
+		 * recorded as HOLD_LOST.
 		 */
 		late->failure = err == RFS_ERR_DQUOT || err == RFS_ERR_XDEV
 					? err
@@ -369,9 +370,10 @@ static enum rfs_err run_late(struct apply *a)
 		return RFS_ERR_HOLD_LOST;
 	if (late.is_whole && a->part == 0 && late.failure == RFS_ERR_OK) {
 		/*
-		 * Other sessions may have got delegations of the same inodes
-		 * meanwhile, and may have unsent changes. Ask those sessions to
-		 * return their delegations first.
+		 * This batch arrives after its delegation was taken away. Other
+		 * sessions may since have got delegations of the same inodes,
+		 * and may have unsent changes. They must return those
+		 * delegations before the batch is applied.
 		 */
 		if (lapsed_is_spoiled(a, &late))
 			late.failure = RFS_ERR_HOLD_LOST;

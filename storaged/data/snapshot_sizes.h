@@ -40,7 +40,10 @@ void snapshot_sizes_tick(struct snapshot_sizes *sizes);
  * window; only the cluster's default is measured.
  */
 struct snapshot_sizes_window {
-	/* Data that only the window keeps. In doubt, the figure is too low. */
+	/*
+	 * The size of the data that only the retention window keeps. If the
+	 * size is uncertain, this figure is too low rather than too high.
+	 */
 	uint64_t bytes;
 	/* Data that was deleted or overwritten since the last count. It belongs
 	 * to the window, or to a snapshot. */
@@ -51,8 +54,9 @@ struct snapshot_sizes_window {
 	 */
 	uint64_t partial_bytes;
 	/*
-	 * By the last count: the window's data that came inside log entries
-	 * (inline). Such data is always stored in data_dir.
+	 * How much of the retention window's data had arrived inside log
+	 * entries (inline), as of the last count. Such data is always stored in
+	 * data_dir.
 	 */
 	uint64_t inline_bytes;
 };

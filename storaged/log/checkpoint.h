@@ -128,8 +128,8 @@ checkpoint_copy_to_memory(struct checkpoint *checkpoint, uint64_t index,
 			  checkpoint_copied *done, void *ctx);
 
 /*
- * Has a new full snapshot made, which replaces the present snapshot and its
- * change files. Call it when one of those files is damaged.
+ * Requests a new full snapshot, to replace the present snapshot and the files
+ * with the changes since then. Call it when one of those files is damaged.
  */
 void checkpoint_replace(struct checkpoint *checkpoint);
 

@@ -61,8 +61,9 @@ struct generation {
 	int64_t pinned_raw_ns;
 	enum generation_state state;
 	/*
-	 * The number of the bucket folder (generation) that the cluster used
-	 * when the present step, `state`, began.
+	 * The cluster writes into a numbered folder of the bucket, its
+	 * generation. This is that number at the time when `state` last left
+	 * GENERATION_IDLE.
 	 */
 	uint64_t generation;
 	uint64_t next_generation;
@@ -84,8 +85,8 @@ struct generation {
 	 */
 	uint64_t looked_after;
 	/*
-	 * The name of an object in this listing that belongs to no checkpoint
-	 * in this cluster's log.
+	 * The name of a checkpoint object that the running listing of the
+	 * bucket has found, but that this cluster's log does not know.
 	 */
 	char unknown[OBJECT_NAME_BYTES];
 	/*

@@ -72,10 +72,10 @@ struct peer_space {
 void peer_space_ask(struct peer_space *space);
 
 /*
- * Compares this node's free space with that of the connected majority that has
- * the most room. Returns by how many bytes that majority has less room, or 0 if
- * no majority is connected. It does not wait, but asks the peers again if their
- * reports are old.
+ * Returns how many bytes less a majority of the nodes can store than this node
+ * can. Of all connected majorities, the one with the most room counts. Returns
+ * 0 if no majority is connected. If the peers' reports are old, it asks for new
+ * ones, but does not wait for them.
  */
 uint64_t peer_space_lack_bytes(struct peer_space *space);
 

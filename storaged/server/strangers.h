@@ -25,9 +25,9 @@ struct strangers {
 };
 
 /*
- * Takes over the connection of an unknown host, waits at the read barrier, and
- * then calls decide() with `hello`. *strangers must stay valid until
- * read_barrier_stop().
+ * Takes over the connection of an unknown host. Waits until this node's state
+ * is up to date (the read barrier), and then calls decide() with `hello`.
+ * *strangers must stay valid until read_barrier_stop().
  */
 void strangers_take(struct strangers *strangers, struct conn *conn,
 		    const struct frame *hello);

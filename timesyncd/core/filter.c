@@ -139,9 +139,10 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 {
 	int64_t half_ns = sample->delay_ns / 2;
 	/*
-	 * Exchanges within merge_ns are merged, and the fastest packets stay.
-	 * They can be compared only if the drift is roughly known, so merging
-	 * is off until then.
+	 * The estimator merges exchanges that lie within merge_ns, and keeps
+	 * only their fastest packets. To tell which packet was fastest, it must
+	 * know the drift roughly. Until it does, a merge_ns of 1 turns merging
+	 * off.
 	 */
 	int64_t merge_ns =
 		filter->corridor.drift_sigma_ppb > 2 * UNKNOWN_SPREAD_PPB
@@ -221,10 +222,11 @@ static void gauge_rate(struct filter *filter,
 }
 
 /*
- * Makes the estimator (the corridor) agree with `mean`, the proven range of the
- * peer's rate. The estimator's prior assumes an ordinary crystal. If that prior
- * is only a guess, it is widened to reach the proven range. If the range
- * excludes the estimated drift, the estimator starts again from the range.
+ * Corrects the drift estimator (filter->corridor) by `mean`, the proven range
+ * of the peer's rate. The estimator starts from an assumed range of drifts, its
+ * prior. If the prior is only the default for an ordinary crystal, it is
+ * widened until it reaches `mean`. If the estimated drift lies outside `mean`,
+ * the estimator starts again from `mean`.
  */
 static void correct_prior(struct filter *filter, int64_t rho_ppb)
 {

@@ -65,8 +65,9 @@ struct filter {
 	 */
 	struct ensemble_member member;
 	/*
-	 * True if the peer is an NTP server, so that `member` gets the samples
-	 * too. The caller sets it.
+	 * True if the peer is an NTP server. Its samples then also go into the
+	 * joint estimate from all servers (`member`). The caller sets this
+	 * field.
 	 */
 	bool of_server;
 	/*
@@ -151,8 +152,10 @@ bool filter_is_smoothed(const struct filter *filter);
  * are no samples. */
 int64_t filter_offset_at(const struct filter *filter, int64_t raw_ns);
 
-/* Returns the estimated drift of that offset. 1 ppb is a nanosecond per
- * second. */
+/*
+ * Returns the estimated rate at which the peer's raw clock gains on ours. 1 ppb
+ * is a nanosecond per second.
+ */
 double filter_drift_ppb(const struct filter *filter);
 
 /* The likely errors of filter_offset_at() and filter_drift_ppb(). */

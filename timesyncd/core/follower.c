@@ -108,9 +108,10 @@ bool follower_heard(struct follower *f, uint32_t id,
 		return false;
 	c->offer = *offer;
 	/*
-	 * A source's tier is its number of hops from the nodes, plus one. Our
-	 * configuration says who is a node (tag 0). So a relay, which only
-	 * passes time on, cannot claim a node's tier.
+	 * A source states its tier: 1 for a node, and one more for each hop
+	 * from the nodes. Do not believe a source that claims to be a node.
+	 * Only our own configuration says which sources are nodes; they have
+	 * tag 0.
 	 */
 	if (c->tag == 0)
 		c->offer.tier = FOLLOWER_NODE_TIER;
@@ -263,9 +264,10 @@ static void weigh_kinds(struct follower *f, int64_t raw_ns)
 
 /*
  * Returns the main sort key for a possible source; less is better. Sources that
- * have a working source themselves come first. Then a relay (config.tag != 0)
- * prefers fewer hops from the nodes, and any other follower prefers relays to
- * nodes.
+ * have a working source themselves come first. The next criterion depends on
+ * this host. If it is a relay, which passes time on (config.tag != 0), it
+ * prefers sources with fewer hops from the nodes. Otherwise it prefers relays
+ * to nodes.
  */
 static uint32_t group_of(const struct follower *f,
 			 const struct follower_candidate *c)
@@ -505,10 +507,11 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	tally = find_majority(f, t, raw_ns, event);
 	earlier = tally.stating > 0 && event->epoch.epoch < t->epoch.number;
 	/*
-	 * We normally adopt a lower epoch number only from SYNCED sources. UTC
-	 * has a higher number than any other epoch. Sources that have lost UTC
-	 * use the cluster's own time, and are never SYNCED. So while we follow
-	 * UTC, count them as SYNCED too.
+	 * Each time scale has an epoch number, and UTC has the highest.
+	 * Normally this host changes to a lower number only if its sources are
+	 * SYNCED. But sources that have lost UTC fall back to the cluster's own
+	 * time, and are never SYNCED. So while this host follows UTC, count
+	 * such sources as SYNCED too.
 	 */
 	if (t->epoch.number == REFERENCE_EPOCH)
 		tally.synced = tally.stating;

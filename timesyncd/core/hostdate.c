@@ -62,9 +62,10 @@ int64_t hostdate_look(struct hostdate *date, struct hostdate_now now)
 		note_setting(r, now);
 	date->follows &= !was_set;
 	/*
-	 * This daemon has stopped correcting the wall clock, so the host's vote
-	 * on the date is the wall clock again, not raw time plus an offset. The
-	 * wall clock counts a suspend, but the raw clock does not.
+	 * While this daemon corrects the wall clock, the host votes on the date
+	 * with raw time plus vote_offset_ns. Once the correction stops, the
+	 * host votes with its wall clock again. The reason is that the wall
+	 * clock advances during a suspend, and the raw clock does not.
 	 */
 	if (!date->follows && r->worth == EVIDENCE_STEERED)
 		r->vote_offset_ns = 0;
@@ -101,8 +102,9 @@ int64_t hostdate_raise_ns(const struct hostdate *date)
 	const int64_t behind_ns = r->saved_ns - date->last.wall_ns;
 
 	/*
-	 * Ignore a lag of up to EVIDENCE_SAME_NS, because the hardware clock
-	 * counts only whole seconds.
+	 * behind_ns is how far the wall clock is behind the saved date. Up to
+	 * EVIDENCE_SAME_NS is ignored, because the hardware clock counts only
+	 * whole seconds.
 	 */
 	return r->worth <= EVIDENCE_BOOTED && r->vote_offset_ns == 0 &&
 			       behind_ns > EVIDENCE_SAME_NS

@@ -55,9 +55,12 @@ void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects);
 
-/* Steps `second`, and adds its effects to those of the last step of `first`.
- * Both instances then wait for the answer to each request, whichever of them
- * asked. */
+/*
+ * `first` and `second` are two instances of the clock core that share their
+ * exchanges with peers. Call this after a step of `first`. It gives `event` to
+ * `second`, and adds the resulting effects to *effects. If either instance
+ * sends a request, both then wait for the answer.
+ */
 void layers_step_second(struct timesync *first, struct timesync *second,
 			const struct timesync_event *event,
 			struct timesync_effects *effects);

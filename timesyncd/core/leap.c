@@ -1,4 +1,7 @@
-/* The calendar of leap seconds, and the window around one. */
+/*
+ * Computes when a leap second can occur, and widens the error intervals of UTC
+ * in the seconds around it.
+ */
 #include "timesyncd/core/leap.h"
 
 #include "common/units.h"

@@ -45,8 +45,10 @@
 #define LINEUP_SHUNNED_MAX 8
 #define LINEUP_STRIKES	   3
 
-/* A member of a pool is slow if its error exceeds three times the median error
- * by this much. */
+/*
+ * A server of a pool counts as slow if its error is more than LINEUP_SLOW_NS
+ * above three times the median error.
+ */
 #define LINEUP_SLOW_NS (10 * NS_PER_MS)
 /* A server of a pool that was replaced as wrong or slow is not used again for
  * this long. */
@@ -139,7 +141,11 @@ struct lineup {
 	/* The least and the most servers to use; 0 means no limit. The caller
 	 * sets both before lineup_configure(). */
 	uint32_t min_seats, max_seats;
-	/* The index of the entry that last replaced a dead server. */
+	/*
+	 * Configured names that are not in use take turns to replace dead
+	 * servers. This is the index in `entries` of the name whose turn was
+	 * last.
+	 */
 	uint32_t spare_turn;
 	int64_t spare_ns, spare_pause_ns;
 	struct story story;

@@ -48,9 +48,12 @@ struct ordering {
  */
 struct timesync_clock ordering_confirmed(const struct timesync *timeline);
 
-/* Updates and returns ordering->shown: the clock `timeline`, widened to contain
- * the recent earlier epochs too. `timeline` must be a result of
- * ordering_confirmed(). */
+/*
+ * Computes the clock that programs use to order events, stores it in
+ * ordering->shown, and returns it. It is `timeline` with a wider error
+ * interval, which also contains the times of recent earlier leaders (epochs).
+ * `timeline` must be a result of ordering_confirmed().
+ */
 const struct timesync_clock *
 ordering_show(struct ordering *ordering, const struct timesync_clock *timeline,
 	      int64_t raw_ns);

@@ -36,8 +36,10 @@ struct pledge {
 	int64_t asof_ns, until_ns;
 	struct interval offset;
 	struct rate_range rate;
-	/* That node's wall clock minus our raw clock. It is only a hint: the
-	 * pledge says nothing binding about it. */
+	/*
+	 * The wall clock of the node that made the pledge, minus our raw clock.
+	 * This value is only a hint, and no part of the promise.
+	 */
 	int64_t wall_offset_ns;
 };
 
@@ -45,8 +47,10 @@ struct pledge {
  * measures that rate too, but may need a minute after the node's start, because
  * the leader polls its peers rarely. */
 struct pledge_gauge {
-	/* That node's pledges.started_raw_ns. A change restarts the
-	 * measurement. */
+	/*
+	 * The other node's raw time at its last pledge_restart(). If this value
+	 * changes, the measurement of its rate starts again.
+	 */
 	int64_t started_raw_ns;
 	struct exchange_sample last;
 	struct rate_gauge rate;
@@ -55,13 +59,17 @@ struct pledge_gauge {
 /* To initialise it, set all to zero and call pledge_restart(). */
 struct pledges {
 	int64_t started_raw_ns;
-	/* The highest time that the lower limit of any node's pledge is known
-	 * to have reached. Our new upper limits begin no lower than this. */
+	/*
+	 * Each node promises (pledges) a lower and an upper limit for its
+	 * clock. This is the highest time that any node's lower limit is known
+	 * to have reached. Our next upper limit must not begin below it.
+	 */
 	int64_t floor_ns;
 	/*
-	 * Our own pledges are dropped when our raw clock jumps. This is the
-	 * highest time that the lower limits of those dropped pledges can
-	 * reach.
+	 * A pledge promises that a node's clock stays between a lower and an
+	 * upper limit. This node drops its own pledges when its raw clock
+	 * jumps. This field is the highest time that the lower limits of the
+	 * dropped pledges can reach.
 	 */
 	int64_t dropped_ns;
 	struct pledge own[PLEDGE_KEPT];

@@ -5,8 +5,11 @@
 
 #include "common/units.h"
 
-/* A measured mean rate is exact enough when its range is no wider than
- * growth_ppb divided by this. */
+/*
+ * growth_ppb is how far a clock's present rate may differ from its mean rate.
+ * The mean rate counts as measured exactly enough once its range is no wider
+ * than growth_ppb / EXACT_PARTS.
+ */
 #define EXACT_PARTS 128
 /*
  * The mean rate is measured from an earlier sample, the mark. A mark of this

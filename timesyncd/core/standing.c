@@ -84,17 +84,23 @@ static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
 
 struct poll {
 	struct evidence_verdict verdict;
-	/* Some clock that has a date agrees with the cluster's time. */
+	/*
+	 * True if some node's wall clock knows the date and agrees with the
+	 * cluster's time.
+	 */
 	bool supported;
 	bool lost;     /* Some clock has lost its date. */
 	bool complete; /* no node is absent */
 };
 
 /*
- * Weighs the wall clocks of this node and its peers as evidence for the date.
- * Each clock is described by its `stance` bits. Because of max_peers, only some
- * peers may be asked; majorities are counted among those. That is safe, because
- * more peers are asked while one of them is silent.
+ * Polls the wall clocks of this node and of its peers, to judge whether the
+ * cluster's date is right. `stance` has the bits that describe this node's wall
+ * clock.
+ *
+ * The option max_peers may limit how many peers are asked. A majority is then
+ * counted only among those that are asked. That is safe, because further peers
+ * are asked while one of them is silent.
  */
 static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 			      int64_t time_ns, int64_t past_ns)
@@ -134,9 +140,11 @@ static void grade_node(struct standing *s, const struct poll *poll,
 	const struct interval date = poll->verdict.date;
 	const bool is_narrow = date.low_ns >= time_ns - EVIDENCE_SAME_NS &&
 			       date.high_ns <= time_ns + EVIDENCE_SAME_NS;
-	/* A mesh of standalone nodes confirms its date once all hosts have
-	 * voted. If the date is still unconfirmed (open) then, the votes are
-	 * split evenly. */
+	/*
+	 * Standalone nodes confirm their common date once all hosts have voted
+	 * on it. facts->open says that the date is not confirmed. If that is
+	 * still so after all have voted, the vote is a tie.
+	 */
 	const bool is_tied = facts->open && poll->complete && !is_narrow &&
 			     interval_contains(date, time_ns);
 
@@ -173,11 +181,11 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 	if (own_ns < poll.verdict.floor_ns)
 		return for_peers;
 	/*
-	 * Most wall clocks disagree with the cluster's time. Leave this host's
-	 * clock alone, and wait for the cluster's time to move to those clocks.
-	 * If this clock is within EVIDENCE_FAR_NS, the wait is limited: a
-	 * cluster with an external reference does not move for so small a
-	 * difference.
+	 * Most wall clocks disagree with the cluster's time, so the cluster's
+	 * time is expected to move to them. Do not correct this host's clock
+	 * meanwhile. The wait has a limit if this clock is within
+	 * EVIDENCE_FAR_NS of the cluster's time. A cluster with an external
+	 * reference would not move for so small a difference.
 	 */
 	if (!interval_contains(poll.verdict.date, time_ns))
 		return (struct aim_wait){
@@ -270,11 +278,13 @@ static bool has_jumped(const struct timesync_clock *was,
 }
 
 /*
- * Returns true if the cluster has moved its date on purpose, so that all hosts
- * must follow the jump (an "order"). Such a move raises facts->steps. A cold
- * start also makes the time jump, but does not raise that count. Hosts that
- * follow standalone nodes do not get the count. Their sources send the bit
- * MOVED instead, which may arrive one answer after the jump.
+ * Returns true if the cluster has moved its date on purpose. All hosts must
+ * then follow the jump.
+ *
+ * Each deliberate move raises the counter facts->steps. A cold start also makes
+ * the time jump, but leaves the counter unchanged. A host that follows
+ * standalone nodes does not receive the counter. Its sources set the bit MOVED
+ * instead, possibly one answer later than the jump.
  */
 static bool is_ordered(const struct standing *s, const struct aim *aim,
 		       const struct timesync *t,
@@ -367,9 +377,10 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	s->backed_ns = 0;
 	aim->wait = at_once;
 	/*
-	 * Copy the count of our raw clock's jumps. Skip that on a host that is
-	 * no node and gets UTC from its sources. There t->disruptions also
-	 * counts the jumps of the sources' UTC.
+	 * aim->breaks counts the jumps of this host's raw clock, and normally
+	 * so does t->disruptions. The exception is a host that is no node and
+	 * gets UTC from its sources. There t->disruptions also counts jumps of
+	 * the sources' UTC, so it is not copied.
 	 */
 	if (!t->config.follows || is_own_time(aim))
 		aim->breaks = t->disruptions;
@@ -382,9 +393,13 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	} else if (note_move(s, aim, t, facts)) {
 		s->confirmed = true;
 		date->follows = facts->steers;
-		/* A clock that somebody has set keeps voting for its own date,
-		 * because more clocks may be set soon. Only a date from the
-		 * administrator (facts->word) ends that vote. */
+		/*
+		 * The cluster's date has moved. If somebody has set this host's
+		 * clock by hand, the host still votes for the date that was
+		 * set, because other hosts may be set soon too. It gives up
+		 * that vote only if an administrator has given the cluster its
+		 * date (facts->word).
+		 */
 		hostdate_settle(date, offset_ns,
 				facts->word != SHIFTLINE_WORD_NONE);
 		own = own_clock(date, facts);

@@ -81,8 +81,11 @@ struct sysclock {
 	/* Raw time, the wall clock, and the target time minus the wall clock,
 	 * all at the last check. */
 	int64_t raw_ns, wall_ns, away_ns;
-	/* True if the last rate given to the kernel followed a target time, and
-	 * so may contain a slew. */
+	/*
+	 * True if the rate that was last given to the kernel was chosen to
+	 * follow a target time. That rate may then include a temporary
+	 * correction (slew).
+	 */
 	bool steering;
 	/* True while the clock is over SYSCLOCK_WRONG_NS from its target time.
 	 */
@@ -91,7 +94,10 @@ struct sysclock {
 	/* True if the clock is `wrong`, but is not corrected: the target time
 	 * is uncertain, or has jumped by more than max_change. */
 	bool too_far;
-	/* The log already says how the wrong clock will be corrected. */
+	/*
+	 * True once a log message has said how the wrong clock will be
+	 * corrected.
+	 */
 	bool told;
 	/* True during a fast slew of a large difference. The clock must then be
 	 * checked five times a second. */
@@ -104,10 +110,10 @@ struct sysclock {
 	 */
 	int64_t own_ns;
 	/*
-	 * Set to the raw time after a suspend, or after a deliberate move of
-	 * the cluster's date; otherwise 0. Until the target time has been
-	 * measured at or after this time, the clock's whole error counts as
-	 * own_ns.
+	 * A raw time, or 0. It is set after a suspend, and after a deliberate
+	 * move of the cluster's date. While it is set, any error is blamed on
+	 * the host's clock (own_ns), not on the target time. It returns to 0
+	 * once the target time has been measured at or after this raw time.
 	 */
 	int64_t astray_ns;
 	/* The counters aim->orders and aim->breaks at the last check, to detect
@@ -115,17 +121,23 @@ struct sysclock {
 	uint32_t aim_orders, aim_breaks;
 	struct sysclock_start {
 		int64_t updates;
-		/* aim->measured_ns at the last update that was counted. */
+		/*
+		 * The time (aim->measured_ns) of the last measurement that was
+		 * counted in `updates`.
+		 */
 		int64_t updated_ns;
-		/* Raw time at which somebody set the clock. No older
-		 * measurement may step the clock back. */
+		/*
+		 * Raw time at which somebody else set the host's clock. The
+		 * clock is not stepped back until the target time has been
+		 * measured again.
+		 */
 		int64_t set_ns;
 		bool had_utc;
 	} start;
 	/* The leap second that the kernel must make. */
 	enum timesync_leap leap;
 	int64_t midnight_raw_ns; /* Raw time of that leap second's midnight. */
-	/* True while cluster time smears that leap second. */
+	/* True while cluster time spreads a leap second over a longer time. */
 	bool leaping;
 	struct story story;
 };
@@ -139,8 +151,11 @@ struct sysclock_orders {
 	int64_t maxerror_us, esterror_us;
 };
 
-/* Fills *orders with the first orders for the kernel. They set rate_ppb, and
- * withdraw the errors that an earlier run stated. */
+/*
+ * Initializes *sysclock, and fills *orders with the first settings for the
+ * kernel. These set the clock's rate to rate_ppb. They also withdraw the error
+ * estimates that an earlier run of the daemon gave to the kernel.
+ */
 void sysclock_init(struct sysclock *sysclock, int64_t rate_ppb,
 		   struct story story, struct sysclock_orders *orders);
 
@@ -153,10 +168,14 @@ void sysclock_follow(struct sysclock *sysclock,
 		     int64_t wall_ns, int64_t half_ns,
 		     struct sysclock_orders *orders);
 
-/* Call when somebody has set the host's clock. The next sysclock_follow() then
- * checks the clock at once, and learns no rate from the time since the previous
- * check. The new time may be right, as after a pause of the machine, so a step
- * back needs a new measurement. */
+/*
+ * Call when somebody else has set the host's clock. The next sysclock_follow()
+ * then checks the clock at once. It does not measure the clock's rate across
+ * the jump.
+ *
+ * The new time may be right, for example if the machine was paused. So the
+ * clock is not stepped back until the target time has been measured again.
+ */
 void sysclock_was_set(struct sysclock *sysclock);
 
 /* Call when the machine was suspended. Its clock may then be wrong by any

@@ -75,8 +75,8 @@ int members_add_node(struct cli *cli, const struct config_node *node);
 int members_remove_node(struct cli *cli, const char *name);
 
 /*
- * Run "members remove" and "members update --key" for another command. They do
- * not print the final line that reports success.
+ * These do the work of "members remove" and "members update --key" as a step of
+ * another command. They do not print the final line that reports success.
  */
 int members_remove_checked(struct cli *cli, const char *name, bool is_forced);
 int members_update_key(struct cli *cli, const char *name,

@@ -50,10 +50,10 @@ bool backup_set_open_damaged(struct backup_set *set, char **paths,
 			     size_t count);
 
 /*
- * Opens the other scheduled backups in the directory of `chain`, a full backup
- * with its incremental ones. Of each other backup, it loads only the records
- * that say which byte ranges of data chunks the backup contains. others->map
- * stays NULL if there are no other backups.
+ * `chain` is a full backup with its incremental ones. This function opens all
+ * other scheduled backups in the same directory, as the set *others. From each
+ * it loads only the list of the chunk ranges that the backup contains.
+ * others->map stays NULL if there are no other backups.
  */
 void backup_set_open_others(struct backup_set *others,
 			    const struct backup_set *chain);

@@ -63,8 +63,8 @@ struct backup_retention_item {
 	bool is_sound;
 	bool is_absent; /* the archive itself is missing or empty */
 	/*
-	 * This backup is kept until this time, because it is the base of an
-	 * incremental backup that lacks some files and was set aside.
+	 * An incremental backup that could not save all files is set aside. If
+	 * this backup is the base of such a backup, it is kept until this time.
 	 */
 	int64_t held_until_sec;
 	/*
@@ -73,8 +73,8 @@ struct backup_retention_item {
 	 */
 	bool stays;
 	/*
-	 * This backup is kept in place of the ones that will be removed. So it
-	 * must be verified before any of them is removed.
+	 * True if this backup stays, and takes the place of backups that will
+	 * be removed. It must be verified before any of those is removed.
 	 */
 	bool is_relied_on;
 };
@@ -127,11 +127,12 @@ size_t backup_retention_find_large(const struct backup_retention *rules,
 				   size_t count, int64_t now_sec);
 
 /*
- * Returns true if much would be lost by replacing the backup `incomplete`,
- * which lacks some files, by the later backup `next`. That is so if `next` is
- * less than half as large as `incomplete`. It is also so if `next` lacks more
- * than half of the growth from the backup `complete` to `incomplete`. Only the
- * sizes are compared.
+ * `incomplete` is a backup that lacks some files. `complete` is an earlier
+ * backup, and `next` a later one. Returns true if replacing `incomplete` by
+ * `next` would lose much data. Only sizes are compared, and either of two
+ * conditions is enough:
+ * - `next` is less than half as large as `incomplete`.
+ * - `next` lacks more than half of what `incomplete` has added to `complete`.
  */
 bool backup_retention_loses_much(struct backup_retention_item complete,
 				 struct backup_retention_item incomplete,

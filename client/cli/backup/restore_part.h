@@ -75,13 +75,14 @@ struct restore_part {
 };
 
 /*
- * Loads the names to restore. Directories and hard links go into the last
- * manifest of the set. Unless the whole tree is restored, that manifest keeps
- * no settings except the quotas of directories.
+ * Loads from the backup the names that are to be restored. Directories and hard
+ * links are put into the last manifest of `set`. If only a part of the tree is
+ * restored, that manifest loses the cluster's settings, except for the quotas
+ * of directories.
  *
- * Prints the --only paths that the backup lacks. Returns false if it lacks all
- * of them, or after printing another error. Call restore_part_free() in either
- * case.
+ * Prints each path of --only that the backup lacks. Returns false if the backup
+ * lacks all of them, or after printing another error. Call restore_part_free()
+ * whatever the result.
  */
 RFS_MUST_USE bool restore_part_load(struct backup_set *set,
 				    const struct restore_order *order,

@@ -64,7 +64,10 @@ bool scratch_next(struct scratch *scratch, struct scratch_record *record,
  * returns NULL on failure.
  */
 FILE *scratch_open_file(void);
-/* Prints an errno that came from such a temporary file. */
+/*
+ * Prints a message for `error`, the errno of a failed operation on a file from
+ * scratch_open_file().
+ */
 void scratch_say(int error);
 
 #endif

@@ -52,7 +52,9 @@ _Static_assert(sizeof(struct belonging_saved) == 72, "the layout is fixed");
  */
 struct belonging {
 	struct belonging_mark mark;
-	/* copy that survives a crash; may be NULL */
+	/*
+	 * A copy of `mark` that survives a crash of the process; may be NULL.
+	 */
 	struct belonging_saved *saved;
 	/*
 	 * The time since which all answers have come from nodes of another

@@ -41,8 +41,8 @@
 #define INFLIGHT_CALLS_MAX 128u
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
 /*
- * A node may delay certain writes, to commit many together. This limits the
- * bytes in flight of those writes. It applies to them in place of
+ * The most bytes in flight of streamed writes, which a node may delay in order
+ * to commit many together. For those writes, this limit replaces
  * INFLIGHT_BYTES_MAX.
  */
 #define INFLIGHT_STREAM_BYTES_MAX (80u * 1024 * 1024)
@@ -283,10 +283,11 @@ void inflight_heard(struct inflight *inflight, int64_t now_ns);
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
 
 /*
- * Some delays, such as those by slow links, do not count against a call's time
- * limit. Returns the total of these delays so far. With is_patient, the total
- * includes waits for slow nodes that catch up (paused_ns). Code that waits
- * outside a call extends its own deadline by the growth of this total.
+ * Returns the total time so far that does not count against the time limits of
+ * calls, such as waits for slow links. If is_patient is set, the total includes
+ * waits for slow nodes that catch up (paused_ns). Code with a deadline of its
+ * own reads this total before and after a wait, and extends its deadline by the
+ * difference.
  */
 int64_t inflight_excused_ns(const struct inflight *inflight, bool is_patient);
 
@@ -392,7 +393,10 @@ bool inflight_end_stream(struct inflight *inflight, uint64_t ino);
 bool inflight_holds(const struct inflight *inflight, const struct call *call,
 		    int64_t now_ns);
 
-/* Would a lost link cause a large write to be sent again? */
+/*
+ * Returns true if a large write has been sent and is unanswered. Dropping the
+ * link would make the client send it again.
+ */
 bool inflight_has_large_sent(const struct inflight *inflight);
 
 #endif

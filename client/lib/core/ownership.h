@@ -58,8 +58,11 @@ _Static_assert(sizeof(struct ownership) == 192, "the layout is fixed");
 void ownership_ask(const struct ownership *ownership, struct call *call,
 		   uint64_t dir, uint64_t session, const char *host);
 
-/* Call when the call of ownership_ask() has ended. Returns true if its session
- * may be used. */
+/*
+ * Call it when the request that ownership_ask() prepared has ended. Returns
+ * true if the cluster has granted or confirmed the ownership. Only then may the
+ * mount use the session that the request named.
+ */
 bool ownership_answered(struct ownership *ownership, struct inflight *inflight,
 			const struct call *call);
 

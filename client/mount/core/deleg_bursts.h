@@ -29,7 +29,10 @@
 struct burst_run {
 	uint64_t key; /* the thread id, or the directory's inode number */
 	int64_t since_raw_ns;
-	/* The run ends at this time unless another change extends it. */
+	/*
+	 * Raw time at which this run (series of changes) ends. Each further
+	 * change moves that time on.
+	 */
 	int64_t until_raw_ns;
 	/*
 	 * The inode of the latest change; 0 if that change created, removed or

@@ -275,10 +275,14 @@ static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/* Continues after a new session was opened. If that session got the locks back,
- * the mount must still send its table of locks, because programs may have
- * released some meanwhile. After an error, a later session may still get the
- * locks, unless the mount has stopped. */
+/*
+ * The session that had the file's locks has ended. This stage runs after the
+ * attempt to open a new session.
+ *
+ * If the new session got the locks back, the mount still sends its table of
+ * locks, because programs may have released some meanwhile. If the attempt has
+ * failed, a later session may get the locks back, unless the mount has stopped.
+ */
 static enum rfs_err reopened(struct lockfile *file, enum rfs_err err)
 {
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOT_OWNER)
@@ -387,8 +391,11 @@ static enum rfs_err give_back(struct lockfile *file)
 	return RFS_ERR_OK;
 }
 
-/* Returns when the delegation is to be returned if no request comes; INT64_MAX
- * if it is to be kept. */
+/*
+ * Returns the raw time at which the mount gives the file's lock delegation
+ * back, if no lock request comes before. Returns INT64_MAX if the mount keeps
+ * the delegation.
+ */
 static int64_t idle_raw_ns(const struct lockfile *file)
 {
 	int64_t keep_ns = file->use_count > 1 ? KEEP_NS : 0;
@@ -405,7 +412,10 @@ static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 {
 	const bool is_idle = file->now_ns >= idle_raw_ns(file);
 
-	/* Set the time of a retry, because this return may fail. */
+	/*
+	 * An idle lock delegation is given back to the cluster below. That may
+	 * fail, so set the time of the next attempt now.
+	 */
 	if (is_idle)
 		file->return_raw_ns = file->now_ns + LOOK_NS;
 	if (err == RFS_ERR_OK && file->mode == LOCKFILE_BORROWED &&
@@ -624,9 +634,9 @@ static enum rfs_err read_after_grant(struct lockfile *file, enum rfs_err err)
 
 /*
  * Handles a lock that the cluster has granted. If another client may use the
- * file with LMDB, the file's magic number is read again. The earlier read may
- * have come too soon: the creator of an LMDB lock file may write the magic
- * number as long as its lock is exclusive.
+ * file as an LMDB lock file, this reads the file's magic number again. It may
+ * have been missing at the first read, because the file's creator can write it
+ * at any time while it has its exclusive lock.
  */
 static enum rfs_err accept_grant(struct lockfile *file)
 {
@@ -690,9 +700,12 @@ static enum rfs_err tested_index(struct lockfile *file, enum rfs_err err)
 	return ask(file, LOCKCALL_READ_MAGIC, NULL, read_index);
 }
 
-/* Returns true if the mount must test whether another client uses the file as a
- * database's index, before it takes the lock. If is_byte_0_foreign is set, no
- * test is needed, because take() has already read the magic number. */
+/*
+ * Returns true if the mount must make a test before it takes the lock: does
+ * another client use the file as an index of SQLite or LMDB? The test for LMDB
+ * is skipped if is_byte_0_foreign is set, because take() has then read the
+ * file's magic number already.
+ */
 static bool must_test_index(const struct lockfile *file)
 {
 	return index_kind(file) == WALINDEX_SQLITE ||
@@ -1052,8 +1065,10 @@ const struct lockfile *lockfile_successor(const struct lockfile *file,
 }
 
 /*
- * The cluster may still have waiting requests of the old process. Setting
- * in_doubt removes them, because the mount then sends its table of locks again.
+ * A new process of the mount continues with the file's state. The cluster may
+ * still have waiting requests of the old process. Setting in_doubt makes the
+ * mount send its table of locks again, which removes those requests.
+ *
  * The old process may also have released a lock under the lock delegation.
  * Setting has_released makes the mount give that delegation back once it is
  * idle (F31).

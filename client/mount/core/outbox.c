@@ -334,8 +334,11 @@ static enum rfs_err add_write(struct outbox *outbox,
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
-	/* Save the change under the part number next_part, which outbox->write
-	 * will get when it enters a batch. */
+	/*
+	 * Save a copy of the change, for recovery after a crash. The change is
+	 * merged into outbox->write, which will be the command at position
+	 * next_part.
+	 */
 	if (!save(outbox->next_part, change, encode(outbox, change)))
 		return RFS_ERR_NOMEM;
 	memcpy(write->data + write->bytes, command->data.data,

@@ -29,8 +29,10 @@ struct outbatch {
 	uint8_t *data;
 	size_t bytes;
 	size_t room_bytes;
-	/* The offset of the last part in `data`; valid until the batch is
-	 * closed. */
+	/*
+	 * The offset in `data` of the batch's last command. It is valid only
+	 * until the batch is closed.
+	 */
 	size_t last_at;
 	uint32_t parts;
 	/* The batch is being sent, and takes no more parts. */
@@ -39,7 +41,10 @@ struct outbatch {
 	 * COMMAND_HOLD_XATTRS. */
 	bool has_xattrs;
 	int64_t since_raw_ns; /* when its first change was made */
-	/* For each part, the number of the last change that was merged into it.
+	/*
+	 * The mount numbers its changes, and may merge several into one
+	 * command. For each command of the batch, this is the number of its
+	 * last change.
 	 */
 	uint64_t changes[COMMAND_PARTS_MAX];
 };
@@ -49,9 +54,12 @@ struct outbatch {
 struct deposit {
 	struct deposit *prev, *next;
 	enum { DEPOSIT_UNSENT = 0, DEPOSIT_SENT, DEPOSIT_DURABLE } state;
-	/* The batch of its part; NULL after outbox_fini(). */
+	/*
+	 * The batch that contains this deposit's write command; NULL after
+	 * outbox_fini().
+	 */
 	struct outbatch *batch;
-	size_t at; /* the offset of its part in the batch */
+	size_t at; /* the offset of that write command in `batch` */
 	uint8_t *data;
 	size_t bytes;
 	/* The total bytes of all deposits in the outbox when this deposit was
@@ -128,9 +136,12 @@ struct outchange {
 	int64_t ts_ns;
 	uint64_t change;
 	int64_t raw_ns;
-	/* If window_bytes is not 0, the write may be merged with others up to
-	 * the next file offset that is a multiple of window_bytes. The merged
-	 * write becomes a deposit if it is longer than inline_bytes_max. */
+	/*
+	 * If window_bytes is not 0, the write may be merged with others, up to
+	 * the next file offset that is a multiple of window_bytes. If the
+	 * merged write is longer than inline_bytes_max, its data is sent ahead
+	 * of the batch (a deposit).
+	 */
 	size_t window_bytes;
 	size_t inline_bytes_max;
 	/* Called with a copy of the change before the change is added. Returns
@@ -148,11 +159,13 @@ RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
 				     const struct outchange *change);
 
 /*
- * Adds a change that the mount's crashed process has saved. Its command keeps
- * its position among the delegation's commands (copy->head.part), and gets
- * change number 0. Set outbox->next_part to the first position before the first
- * call. Returns false if the copy does not follow the previous one, or if
- * memory runs out.
+ * After a crash of the mount, adds a change that the old process has saved. The
+ * change gets the number 0. Its command keeps its position among the
+ * delegation's commands, copy->head.part.
+ *
+ * Before the first call, set outbox->next_part to the position of the first
+ * saved change. Returns false if `copy` does not follow the previous copy, or
+ * if memory runs out.
  */
 RFS_MUST_USE bool outbox_restore(struct outbox *outbox,
 				 const struct outcopy *copy);
@@ -189,11 +202,15 @@ int64_t outbox_since(const struct outbox *outbox);
  * Returns false if memory runs out. */
 RFS_MUST_USE bool outbox_end_write(struct outbox *outbox);
 
-/* Returns the first batch if it is full, or if `all` is set. That batch takes
- * no more commands. Returns NULL if there is nothing to send, or if the first
- * command waits for its separately sent data (its deposit). While there are
- * deposits, outbox->write does not enter a batch, so that it can grow to a
- * whole chunk. */
+/*
+ * Returns the first batch for sending, if it is full or if `all` is set. That
+ * batch then takes no more commands. Returns NULL if there is nothing to send.
+ * Also returns NULL while the first command waits for its deposit, which is
+ * data that is sent ahead of the batch.
+ *
+ * While there are deposits, the latest write (outbox->write) stays out of the
+ * batch, so that it can grow to a whole chunk.
+ */
 const struct outbatch *outbox_next(struct outbox *outbox, bool all);
 
 /* Returns how much of the first batch to send: as many parts (commands) as fit
@@ -202,8 +219,11 @@ const struct outbatch *outbox_next(struct outbox *outbox, bool all);
 struct outslice outbox_slice(const struct outbox *outbox,
 			     struct outslice limit);
 
-/* Removes this many committed parts from the first batch. Returns the number of
- * the last change in them. */
+/*
+ * Call it when the first `parts` commands of the first batch are committed.
+ * Removes those commands. Returns the number that identifies the last change in
+ * them.
+ */
 uint64_t outbox_sent(struct outbox *outbox, uint32_t parts);
 
 /* Call when the request of a deposit has ended. Marks the deposit as unsent,

@@ -34,9 +34,9 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 		if (!node->answers)
 			continue;
 		/*
-		 * This node keeps freed chunks because a running backup still
-		 * reads them. If its disk became full, those chunks would be
-		 * deleted. So allow no rewrite.
+		 * A running backup on this node still reads chunks that were
+		 * freed. If the disk fills up, the node deletes those chunks
+		 * anyway. So allow no rewrite while the disk has little room.
 		 */
 		if (node->keeps_freed &&
 		    node->free_bytes < VIEW_RESERVES * reserve_bytes)

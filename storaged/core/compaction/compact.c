@@ -25,10 +25,10 @@ struct mover {
 };
 
 /*
- * Undo records keep the old values of an extent, for snapshots. This function
- * looks at the extent that ends at `end`, and returns the timestamp of its last
- * undo record. Snapshots after that time show the present extent. Returns 0 if
- * there is no undo record, and -1 if there are too many to search.
+ * Returns the time after which all snapshots show the present value of the
+ * extent that ends at `end`. That is the timestamp of the extent's last undo
+ * record, which keeps an old value for snapshots. Returns 0 if there is no undo
+ * record, and -1 if there are too many to search.
  */
 static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 {
@@ -120,7 +120,10 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	if (has_left)
 		chunkmap_add(m->a, m->map, &left);
 	if (has_right) {
-		/* replaces the record of `extent`, which has the same end */
+		/*
+		 * A record's key is the end of its extent. `right` ends where
+		 * `extent` does, so it overwrites that record.
+		 */
 		chunkmap_add(m->a, m->map, &right);
 		chunkmap_uncount(m->a, extent->chunk);
 	} else {

@@ -28,8 +28,10 @@
  * writes, and so hide a slow link.
  */
 #define COMMIT_MAX_NS (250 * NS_PER_MS)
-/* Data in the log crosses links three times: once to the leader, and twice out
- * of the leader. */
+/*
+ * Data that travels in the log is sent over the network three times: once to
+ * the leader, and then from the leader to two followers.
+ */
 #define CROSSINGS 3u
 /*
  * The size limit rises to at most this multiple of the size of a measured
@@ -113,9 +115,10 @@ void log_limit_note_commit(struct log_limit *limit, int64_t took_ns)
 }
 
 /*
- * A write that was stored as chunks may have been slow because of the disk, not
- * the link. So even such a write raises the size limit for data in the log by a
- * small step, unless its duration suggests a slow link.
+ * Updates the size limit for data in the log after a write that was stored as
+ * chunks. Such a write may have been slow because of the disk, while the link
+ * is fast. So a write above the limit raises the limit by a small step, unless
+ * it took so long that the link is probably slow.
  */
 void log_limit_note_upload(struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns)

@@ -18,9 +18,9 @@ enum write_way {
 	/* Like CHUNK, but a group of writes shares one sync. */
 	WRITE_WAY_STAGED,
 	/*
-	 * The data takes the way STAGED, although it is small enough for a log
-	 * entry. This way is chosen if a witness (a member that keeps only the
-	 * log) could not receive the data fast enough through the log.
+	 * Like WRITE_WAY_STAGED, for data that is small enough for a log entry.
+	 * A witness is a member that receives only the log. The data is kept
+	 * out of the log because a witness could not receive it fast enough.
 	 */
 	WRITE_WAY_DIVERTED,
 	/* A majority stores the data, and the client gets a receipt. A later

@@ -21,11 +21,11 @@
 #include "storaged/core/query.h"
 
 /*
- * Limits for the extents of deleted files that one log entry removes.
- * DISCARD_MAX applies to a file that the entry itself deletes. The REAP limits
- * apply to files that earlier entries deleted: BUSY if the entry has a command,
- * and IDLE if it has none. An extent costs about 30 us if its chunk's record is
- * not cached.
+ * These limit how many extents of deleted files one log entry removes.
+ * DISCARD_MAX applies to a file that the entry itself deletes. The other two
+ * apply to files that earlier entries have deleted. An entry with a command
+ * uses REAP_BUSY, and an entry without one uses REAP_IDLE. Removing an extent
+ * takes about 30 us if its chunk's record is not cached.
  */
 #define CHUNKMAP_DISCARD_MAX 64u
 #define CHUNKMAP_REAP_BUSY   32u
@@ -92,10 +92,12 @@ RFS_MUST_USE enum rfs_err chunkmap_check(struct apply *a);
  * the size, and does not save the inode. */
 void chunkmap_write(struct apply *a, struct inode *inode, uint64_t offset);
 
-/* Check that the command's ranges may be written now; this changes nothing.
- * *covered_bytes gets the amount of data that they replace. Returns HELD as
- * chunkmap_may_change() does, or LIMIT if they touch more than
- * CHUNKMAP_SCATTER_MAX extents. */
+/*
+ * Checks that the ranges of a WRITE_RANGES command may be written now; this
+ * changes nothing. *covered_bytes gets the amount of existing data that they
+ * replace. Returns HELD if the command must wait (see chunkmap_may_change()).
+ * Returns LIMIT if the ranges touch more than CHUNKMAP_SCATTER_MAX extents.
+ */
 RFS_MUST_USE enum rfs_err chunkmap_may_scatter(struct apply *a,
 					       const struct inode *inode,
 					       uint64_t *covered_bytes);

@@ -126,9 +126,10 @@ bool delegations_in_way(struct kv *kv, uint64_t session,
 }
 
 /*
- * Recalls the delegation, and returns true if it still exists. With
- * hold->guards the wait can be long, so a->command is then recorded as waiting
- * (guards.h).
+ * Asks the holder to return the delegation. Returns true if the delegation
+ * still exists, so that a->command must wait. If the delegation protects unsent
+ * changes (hold->guards), the wait can be long. The command is then recorded as
+ * a waiter (guards.h).
  */
 static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 {
@@ -256,9 +257,10 @@ enum rfs_err delegations_admit(struct apply *a)
 			claim(a, &(struct hold_run){inos[i], inos[i]});
 	held |= claim_below(a);
 	/*
-	 * The wait for a broken delegation whose holder may still send changes
-	 * (guards.h) can be long. So leases are not recalled until that wait is
-	 * over.
+	 * A delegation that was taken away by force may still block this
+	 * command, because its holder may yet send changes (guards.h). That
+	 * wait can be long. So return now, and recall other clients' leases
+	 * only when the wait is over.
 	 */
 	if (guards_admit(a) != RFS_ERR_OK)
 		return RFS_ERR_HELD;
@@ -535,9 +537,10 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 		return hold.number;
 	}
 	/*
-	 * Also report a delegation that was broken (has lapsed) but still
-	 * delays other sessions. Its holder may not know that it has the
-	 * delegation, if the answer to COMMAND_HOLD was lost.
+	 * Also report a delegation that the cluster has taken from this session
+	 * by force, if it still delays other sessions. The client may not know
+	 * that it ever had the delegation, because the answer to COMMAND_HOLD
+	 * may have been lost.
 	 */
 	*wanted = 0;
 	return guards_find(kv, session);

@@ -23,9 +23,15 @@
 #define WAITS	 32u
 #define OF_FILES 64u
 #define LAPSES	 128u
-/* If LAPSES is set, the bit YIELDS stores hold.is_whole instead. */
+/*
+ * One flag bit has two meanings. It stores hold.is_whole if LAPSES is set, and
+ * means YIELDS otherwise.
+ */
 #define WHOLE	 YIELDS
-/* If LAPSES is set, the bit OF_FILES stores hold.guards instead. */
+/*
+ * One flag bit has two meanings. It stores hold.guards if LAPSES is set, and
+ * means OF_FILES otherwise.
+ */
 #define GUARDS	 OF_FILES
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
@@ -132,8 +138,8 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 }
 
 /*
- * Returns true if the delegation `other` has an inode number n such that the
- * delegation `hold` has n + base.
+ * Returns true if the sets of numbers of two delegations overlap, after `base`
+ * is subtracted from the numbers of `hold`.
  */
 static bool meet_from(struct kv *kv, uint64_t hold, uint64_t base,
 		      uint64_t other)

@@ -58,9 +58,10 @@ static int64_t age_ns_of(const struct holdings *list, const struct note *note,
 }
 
 /*
- * Reports each lock or open ("claim") that a client has listed in its note
- * about a file. `model` supplies the file and the session. If `model` waits,
- * all claims are reported as waiting.
+ * A client describes its locks and opens of a file in a note; each of them is a
+ * "claim". This function adds one entry to `list` for each claim in `note`. The
+ * entries take their file and session from `model`. If `model` is marked as
+ * waiting, so are all these entries.
  */
 static void give_claims(struct holdings *list, const struct holding *model,
 			const struct note *note)

@@ -50,8 +50,10 @@ struct moment {
 	 */
 	int64_t end_ns;
 	uint64_t index; /* log index of the last entry that it shows */
-	/* Inodes and extent maps with this number or higher are newer than the
-	 * moment. */
+	/*
+	 * The first inode number that was still unused at this moment. Inodes
+	 * and extent maps with this number or a higher one were created later.
+	 */
 	uint64_t next_ino;
 	/*
 	 * The number that identifies this moment in the high bits of its files'
@@ -107,8 +109,10 @@ void moment_erase(struct kv *kv, const struct moment *moment);
 void moment_join(struct kv *kv, enum key_kind set, int64_t ts_ns);
 void moment_leave(struct kv *kv, enum key_kind set, int64_t ts_ns);
 bool moment_is_in(struct kv *kv, enum key_kind set, int64_t ts_ns);
-/* Returns the set's first member after ts_ns, or 0 if there is none. Moves the
- * cursor. */
+/*
+ * Returns the first time after ts_ns in the sorted set of times `set`, or 0 if
+ * there is none. Moves the cursor of kv.
+ */
 int64_t moment_after(struct kv *kv, enum key_kind set, int64_t ts_ns);
 
 #endif

@@ -233,11 +233,12 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 }
 
 /*
- * Returns true if an outage has delayed the write, and the file may get the
- * time at which the mount accepted the write. This is allowed even without a
- * file delegation. That time must be later than the file's ctime. Other clients
- * may have read the file meanwhile, and they notice the write only if the
- * file's times change.
+ * A write carries the time at which the mount accepted it. Returns true if the
+ * file gets that time because an outage has delayed the write. No file
+ * delegation is needed for this.
+ *
+ * The time must be later than the file's ctime. Other clients may have read the
+ * file meanwhile, and they notice the write only if the file's times change.
  */
 static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 {
@@ -419,10 +420,13 @@ static bool overlaps(const struct command *command, uint64_t bytes)
 }
 
 /*
- * Call this when the search for a past file's extents has stopped at its limit
- * of work. Shortens *range to the part whose content is known. That part ends
- * with the last extent that was found. If none was found, it is a hole that
- * ends before any later extent can begin. Returns NOTSUP if no part is known.
+ * A copy from a past state, such as a snapshot, searches for the source's
+ * extents. Call this if that search has stopped at its limit of work. It
+ * shortens *range to the part whose content is known.
+ *
+ * If extents were found, the known part ends with the last of them. Otherwise
+ * the known part is a hole, up to the first offset at which an extent could
+ * still begin. Returns NOTSUP if no part is known.
  */
 static enum rfs_err keep_known(const struct past *past,
 			       const struct inode *source,
@@ -513,8 +517,9 @@ static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 }
 
 /*
- * A source in a snapshot or other past state that no longer exists gives NOENT.
- * Older nodes, which know no past states, give the same error.
+ * The source of the copy may be in a past state, such as a snapshot. If that
+ * state no longer exists, the result is NOENT. Nodes of releases without past
+ * states return the same error.
  */
 enum rfs_err content_copy(struct apply *a)
 {

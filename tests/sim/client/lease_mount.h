@@ -128,8 +128,10 @@ struct lease_read {
  * and zeroes the rest.
  */
 struct lease_request {
-	/* Set read.mount; for lease_lend_look() also read.place and
-	 * read.ino. */
+	/*
+	 * The caller sets read.mount. For lease_lend_look(), it also sets
+	 * read.place and read.ino.
+	 */
 	struct lease_read read;
 	int32_t thread;
 	/* Called when the kernel has taken the reply. */
