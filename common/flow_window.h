@@ -77,9 +77,9 @@ void flow_window_moved(struct flow_window *window, int64_t now_ns);
 
 /*
  * Returns for how long a transfer that began at begun_ns has seen no progress.
- * Progress of other transfers counts too, because this one may be queued behind
- * them. Their progress stops counting once a transfer that began more than
- * delay_ns after this one is complete.
+ * The progress of other transfers counts too, because this transfer may be
+ * queued behind them. That ends once a much later transfer has overtaken this
+ * one. "Much later" means that it began more than delay_ns after this one.
  */
 int64_t flow_window_silent_ns(const struct flow_window *window,
 			      int64_t begun_ns, int64_t now_ns);

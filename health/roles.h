@@ -71,8 +71,8 @@ struct roles_witnesses {
 	/* Why fewer than two data nodes have all data: "n2 is away"; or "". */
 	char one_copy[ROLES_NAMES_BYTES];
 	/*
-	 * What one_copy means for the user, as a static text; NULL if one_copy
-	 * is "".
+	 * A static text that tells the user the effect of having fewer than two
+	 * full copies of the data. NULL if one_copy is "".
 	 */
 	const char *one_copy_effect;
 	/*

@@ -56,10 +56,12 @@ struct timepacket_head {
 	uint32_t to;	     /* at 12; the receiver's node id */
 	uint8_t from_boot[TIMEPACKET_BOOT_BYTES]; /* at 16 */
 	uint8_t to_boot[TIMEPACKET_BOOT_BYTES];	  /* at 32; zeros if unknown */
-	/* At 48; counts the packets sent since the sender's boot. */
+	/* At offset 48. It counts the packets sent since the sender's boot. */
 	uint64_t counter;
 	uint64_t nonce;				  /* at 56 */
-	/* At 64 come eight zero bytes, and then the body. */
+	/*
+	 * The header ends with eight zero bytes at offset 64. The body follows.
+	 */
 };
 
 void timepacket_head_encode(const struct timepacket_head *head,

@@ -91,9 +91,12 @@ static struct interval read_at(const struct lease_clock *clock, uint64_t epoch,
 	return unknown;
 }
 
-/* Converts `now` from a leader's timeline to that of the leader before. The
- * result is the old timeline's time at the change of leader, plus the time that
- * has passed since. */
+/*
+ * Each leader's clock defines its own time scale. `now` is the present time by
+ * a new leader's clock. This function returns the present time by the previous
+ * leader's clock. That is the previous clock's time at the change of leader,
+ * plus the time that has passed since.
+ */
 static struct interval convert(const struct raft_handover *record,
 			       struct interval now)
 {

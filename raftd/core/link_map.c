@@ -1,4 +1,7 @@
-/* Compares the links of all members. Nodes are named by their positions. */
+/*
+ * Compares the network links of all members. In this file, a node is identified
+ * by its position in the list of members.
+ */
 #include "raftd/core/link_map.h"
 
 #include <string.h>

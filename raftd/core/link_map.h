@@ -37,14 +37,14 @@ struct link_map {
 		int64_t row_raw_ns;
 	} nodes[RAFT_NODES_MAX]; /* by member position */
 	/*
-	 * The highest data rate at which any voter reaches every node of some
-	 * quorum.
+	 * Each voter reaches a quorum at some data rate, which the slowest link
+	 * to that quorum limits. This is the highest such rate of any voter.
 	 */
 	uint32_t best_bytes_per_sec;
 	/*
-	 * The last raw time at which this node's links gave no reason to stop
-	 * leading. That is so if it reaches a quorum without a bad link, or if
-	 * no voter does.
+	 * The last raw time at which this node's links were good enough to
+	 * lead. They are good enough if this node reaches a quorum without a
+	 * bad link, or if no voter does.
 	 */
 	int64_t well_raw_ns;
 };
@@ -53,8 +53,10 @@ enum link_flaw {
 	LINK_FLAW_NONE,
 	LINK_FLAW_SLOW,
 	LINK_FLAW_MTU,
-	/* Comes last and so ranks worst, because losses can look like the other
-	 * two flaws. */
+	/*
+	 * The link loses packets. This flaw comes last, which ranks it as the
+	 * worst, because lost packets can look like the other two flaws.
+	 */
 	LINK_FLAW_LOSSY,
 };
 

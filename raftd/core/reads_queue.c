@@ -1,4 +1,4 @@
-/* The reads that wait, oldest first, and the answers that end them. */
+/* Keeps the queue of waiting read requests, oldest first, and answers them. */
 #include "raftd/core/internal.h"
 
 #include <string.h>

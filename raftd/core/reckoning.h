@@ -41,10 +41,12 @@ struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
  * have missed some time, or jumped. */
 void reckoning_doubt(struct raft_reckoning *reckoning);
 
-/* Returns the better of two intervals for cluster time at the same instant. It
- * prefers, in this order: one with an upper bound, the later epoch, more trust,
- * the smaller upper bound. If the two contradict each other, the later time
- * holds, unless the earlier one is more trustworthy. */
+/*
+ * Returns the better of two intervals for cluster time at the same instant. The
+ * criteria are, in this order: having an upper bound, the later epoch, more
+ * trust, and the smaller upper bound. If the intervals do not overlap, the
+ * later one wins, unless the earlier one is more trustworthy.
+ */
 struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 				      struct raft_reckoning b);
 

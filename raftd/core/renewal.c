@@ -9,12 +9,12 @@
 #include "common/units.h"
 
 /*
- * A follower's answer can renew the leader's lease, and is then a promise that
- * the next leader will wait. That is done only for leases up to this length. A
+ * The longest lease that followers' answers may renew, without a log entry.
+ * Such an answer is a promise that the next leader will wait for the lease. A
  * longer lease is renewed by log entries, which takes less than one entry a
  * second.
  *
- * The limit also bounds how long a node waits for its own promises to end,
+ * This limit also bounds how long a node waits for its own promises to end,
  * after a start and before a stop (G9, G11).
  */
 #define RENEWAL_DURATION_MAX_NS (2500 * NS_PER_MS)
@@ -35,10 +35,11 @@ void renewal_start_leading(struct raft *raft)
 bool renewal_is_possible(const struct raft *raft)
 {
 	/*
-	 * Followers' answers (promises) must not renew the lease if some
-	 * voter's release is too old for that. As leader, that voter would not
-	 * wait for the lease. So the other nodes would have to refuse it their
-	 * votes until the lease is over (G10).
+	 * A voter of an older release does not know that followers' answers
+	 * (promises) can renew the lease. If it became leader, it would not
+	 * wait for such a lease. The other nodes would have to refuse it their
+	 * votes until the lease is over (G10). So with such a voter, promises
+	 * are not used.
 	 */
 	for (uint32_t i = 0; i < raft->members.count; i++)
 		if (members_votes(&raft->members, i) &&
@@ -95,9 +96,11 @@ void renewal_hear_follower(struct raft *raft, struct progress *progress,
 {
 	const int64_t end_ns = reply->append_reply.renewal_ns;
 
-	/* Every ordinary answer has `reads` set. The answer to a snapshot's
-	 * header has neither `reads` nor `promises`, so it says nothing about
-	 * the follower's release. */
+	/*
+	 * The flag `promises` tells whether the follower's release can renew
+	 * leases. The flag is valid only in an ordinary answer, which always
+	 * has `reads` set. An answer to a snapshot's header has neither flag.
+	 */
 	if (reply->append_reply.reads)
 		progress->cannot_promise = !reply->append_reply.promises;
 	if (end_ns <= progress->renewal_raw_ns ||

@@ -17,14 +17,24 @@
 struct progress;
 
 struct renewal {
-	/* Raw time of the latest promise that this node, or a node that voted
-	 * for it, may have given. */
+	/*
+	 * A promise is a follower's answer that renews the leader's lease. This
+	 * is the latest raw time at which this node, or a node that voted for
+	 * it, may have given a promise.
+	 */
 	int64_t promised_raw_ns;
-	/* on a follower: the lease end that it last heard */
+	/*
+	 * On a follower: the end of the lease, from the leader's last renewal.
+	 */
 	int64_t echo_ns;
-	/* on the leader: the lease end that it last asked for */
+	/*
+	 * On the leader: the end of the lease, from its last renewal request.
+	 */
 	int64_t asked_raw_ns;
-	/* on the leader: the lease end that a quorum has repeated */
+	/*
+	 * On the leader: the latest end of the lease that a quorum has
+	 * confirmed in its answers.
+	 */
 	int64_t until_raw_ns;
 };
 
@@ -39,8 +49,9 @@ void renewal_tell_follower(const struct raft *raft,
 void renewal_hear_follower(struct raft *raft, struct progress *progress,
 			   const struct raft_message *reply);
 /*
- * Returns the raw time at which a lease of this duration is surely over, if the
- * latest known answer of a follower (promised_raw_ns) has renewed it.
+ * Returns the raw time at which a leader's lease of duration_ns is surely over.
+ * It assumes that the lease was last renewed at promised_raw_ns, the latest
+ * known time at which a follower answered a renewal.
  */
 int64_t renewal_over_from(const struct raft *raft, int64_t duration_ns);
 
@@ -54,9 +65,10 @@ bool renewal_hear_leader(struct raft *raft, const struct raft_message *append);
 void renewal_assume_promise(struct raft *raft);
 
 /*
- * These three make a new leader wait for a lease that its voters have helped to
- * renew. renewal_allows_vote() returns false if such a lease may still last,
- * and the candidate's release would not wait for it.
+ * Voters may have renewed the old leader's lease by their answers. These three
+ * functions make a new leader wait until that lease is over. A candidate of an
+ * older release would not wait. So renewal_allows_vote() returns false for such
+ * a candidate while the lease may still last.
  */
 bool renewal_allows_vote(const struct raft *raft,
 			 const struct raft_message *vote);

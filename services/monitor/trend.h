@@ -1,4 +1,7 @@
-/* Recent values of each node, for the charts of the page. No I/O. */
+/*
+ * Keeps recent values of each node, for the charts on the monitor's web page.
+ * No I/O.
+ */
 #ifndef RAFTFS_SERVICES_MONITOR_TREND_H
 #define RAFTFS_SERVICES_MONITOR_TREND_H
 
@@ -16,7 +19,11 @@ enum trend_kind {
 	/* the bound on the error of the node's clock, as the node reports it */
 	TREND_BOUND,
 	TREND_RTT,   /* round trip of time packets from this node */
-	TREND_READS, /* this and the rest: counters of the node's storaged */
+	/*
+	 * This kind and the following ones come from counters of the node's
+	 * storaged.
+	 */
+	TREND_READS,
 	TREND_WRITES,
 	TREND_READ_BYTES,
 	TREND_WRITTEN_BYTES,

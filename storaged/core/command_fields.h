@@ -83,9 +83,10 @@ static inline uint64_t command_source_offset(const struct command *command)
 }
 
 /*
- * RELOCATE: a timestamp that says where the previous command stopped. Snapshots
- * may keep many old versions of one extent. For the first extent in its range,
- * the command skips the versions up to this time.
+ * RELOCATE: a snapshot may keep an old version of an extent, so there can be
+ * many versions. The previous command may have stopped among the versions of
+ * one extent. This command then continues there: for its first extent, it skips
+ * the versions up to the time after_ns.
  */
 static inline void command_set_after_ns(struct command *command,
 					int64_t after_ns)

@@ -72,8 +72,8 @@ bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes);
 
 /*
  * Returns true if the bundle has no room for a further chunk. `count` is the
- * number of different chunks in it. Only the slots from that of first_id to the
- * end of the bundle are usable.
+ * number of different chunks in it. The slots before that of the first chunk
+ * (first_id) cannot be used.
  */
 bool bundle_plan_is_full(const struct bundle_plan *plan, uint32_t count);
 

@@ -54,8 +54,8 @@ enum rfs_err chunk_names_sync(struct chunk_names *names, uint64_t id);
 RFS_MUST_USE enum rfs_err chunk_names_sync_top(struct chunk_names *names);
 
 /*
- * Removes this directory if it is empty. If it was, also removes the empty
- * directories in the same group of eight numbers.
+ * Removes the directory with this number if it is empty. After such a removal,
+ * it also removes all empty directories that have the same value of number / 8.
  */
 void chunk_names_prune(struct chunk_names *names, uint32_t number);
 

@@ -50,8 +50,9 @@ uint64_t disk_unused_bytes(int fd);
 uint64_t disk_total_bytes(int fd);
 
 /*
- * Returns how many of the disk_unused_bytes() file data can use. That is less
- * if the file system lacks inodes, because each MiB of data needs one.
+ * Returns the free space that file data can use. That is disk_unused_bytes(),
+ * or less if the file system is short of inodes. Each MiB of data needs one
+ * inode.
  */
 uint64_t disk_free_bytes(int fd);
 bool disk_lacks_inodes(int fd);

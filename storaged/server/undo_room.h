@@ -35,27 +35,32 @@ struct undo_room {
 	uint64_t roomy_index;
 	/* Each field below is the raw time until which its condition holds. */
 	int64_t refusing_raw_ns; /* a writer has recently found no room */
-	/* writers must not send their chunks to the nodes */
+	/* Until then, writers must not send their chunks to the nodes. */
 	int64_t pausing_raw_ns;
 	/* Until then, enough space is being freed. */
 	int64_t freeing_raw_ns;
 	/*
-	 * Until then, no further undo point (a state saved before a snapshot
-	 * restore) is removed while enough space is being freed.
+	 * A short pause after an undo point (a state saved before a snapshot
+	 * restore) was removed. Until this raw time, no further undo point is
+	 * removed, provided that enough space is being freed.
 	 */
 	int64_t sparing_raw_ns;
 	int64_t hoping_raw_ns; /* writers wait for room instead of failing */
 	/*
-	 * Until then, hoping_raw_ns is moved later whenever space is being
-	 * freed. This limits how long writers wait in all.
+	 * Writers wait for room until hoping_raw_ns, which moves later whenever
+	 * space is being freed. It moves only until this raw time, so that the
+	 * total wait is limited.
 	 */
 	int64_t extending_raw_ns;
-	/* Until then, removing an undo point may still free space. */
+	/*
+	 * Until this raw time, the node assumes that removed undo points may
+	 * still free space.
+	 */
 	int64_t points_raw_ns;
 	/*
-	 * By default, the cluster keeps a history of past states. This time is
-	 * set when all of that history is dropped. Until then, the history is
-	 * not emptied again.
+	 * To free space, the node may drop the whole history of past states
+	 * that the cluster keeps by default. After doing so, it does not drop
+	 * the whole history again before this raw time.
 	 */
 	int64_t emptied_raw_ns;
 };

@@ -45,8 +45,9 @@ struct ageing {
 	struct rate_gauge gauge;
 	struct rate_range derived;
 	/*
-	 * The likely rate, in ppb: the value nearest to zero in the range of
-	 * rates that the external references give.
+	 * The likely rate of the external references' time against our raw
+	 * clock. Their answers give a range of possible rates, and this is the
+	 * value in it that is nearest to zero.
 	 */
 	int64_t likely_ppb;
 };
@@ -59,9 +60,9 @@ struct ageing {
 void ageing_forget(struct timesync *t);
 
 /*
- * Call when an external reference's answer lies within our error bound, but
- * contradicts that reference's earlier answers. Drops the measured rate if the
- * stage is still AGEING_TENTATIVE.
+ * Call it when an external reference's answer contradicts its earlier answers,
+ * although it lies within our error bound. The measured rate of the references
+ * is then dropped, if too few answers have confirmed it (AGEING_TENTATIVE).
  */
 void ageing_doubt(struct timesync *t);
 

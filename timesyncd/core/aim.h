@@ -28,9 +28,9 @@
 enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC };
 
 /*
- * How long the host's system clock stays uncorrected if it is over a second
- * from the time that it should follow. The wait exists because the host's clock
- * may be the one that is right.
+ * A wait before the host's system clock is corrected. It applies if that clock
+ * is more than a second from the time that it should follow. The reason is that
+ * the host's clock may be the one that is right.
  */
 struct aim_wait {
 	int64_t ns;
@@ -60,7 +60,7 @@ struct aim {
 	 */
 	int64_t rate_ppb;
 	int64_t sigma_ns; /* The likely error of `line`. */
-	/* Raw time of the newest measurement behind `line`. */
+	/* Raw time of the newest measurement from which `line` was computed. */
 	int64_t measured_ns;
 
 	/*
@@ -80,7 +80,10 @@ struct aim {
 	 * become. Its quality is UNSYNCED if no such interval is known.
 	 */
 	struct timesync_clock utc;
-	/* Raw time at which `utc` expires, by the option void_after. */
+	/*
+	 * Raw time at which the clock `utc` expires. The option void_after sets
+	 * its lifetime.
+	 */
 	int64_t utc_void_ns;
 	struct dispersion dispersion;
 
@@ -99,8 +102,9 @@ struct aim {
 	int64_t learnt_ppb;
 	int64_t learnt_sigma_ppb;
 	/*
-	 * Raw time of the first measurement in the present series of UTC
-	 * measurements. A new series begins whenever `holds` was false.
+	 * Raw time at which the present unbroken series of UTC measurements
+	 * began. A measurement begins a new series if `holds` was false before
+	 * it.
 	 */
 	int64_t learning_since_ns;
 };
@@ -125,11 +129,11 @@ struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns);
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
 
 /*
- * Users see the cluster's internal time plus an offset, the shift. On a host
- * without peers, this sets *line to a shift that continues the last estimate of
- * UTC at the learnt rate. Users get that time if UTC is lost. Returns false,
- * and leaves *line unchanged, if the host has peers, no reference or no learnt
- * rate.
+ * Prepares a host without peers for the loss of UTC. Users then read cluster
+ * time, which is the cluster's internal time plus an offset. This function sets
+ * that offset in *line, so that cluster time continues the last estimate of UTC
+ * at the learnt rate. Returns false, and leaves *line unchanged, if the host
+ * has peers, no reference or no learnt rate.
  */
 bool aim_shift(const struct aim *aim, const struct layers *layers,
 	       int64_t raw_ns, struct shiftline *line);

@@ -19,10 +19,10 @@
  */
 #define ROUND_MAX (UINT64_C(1) << 56)
 /*
- * The least time between two epochs that one node begins. The round number of a
- * new epoch is at least the wall clock's time divided by ROUND_NS, and rises by
- * at least one. So this pause keeps round numbers from running ahead of the
- * wall clock.
+ * The least time between two epochs that one node begins. Each epoch has a
+ * round number, which is higher than the previous one and at least the wall
+ * clock's time divided by ROUND_NS. Without this pause, round numbers could run
+ * ahead of the wall clock.
  */
 #define ROUND_NS (CARRIER_SETTLE_NS / 2)
 /*
@@ -233,9 +233,9 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 				  TIMESYNC_UNSYNCED :
 				  own->quality;
 	/*
-	 * We do not hear this node, so its state is unknown. If its raw clock
-	 * defines the present time, assume that it is synchronised. Otherwise
-	 * another node would replace it.
+	 * We get no answers from the node `rank`, so its state is unknown. If
+	 * it is the present time leader, assume that it is synchronised.
+	 * Otherwise another node would replace it as the leader.
 	 */
 	else if (!report->heard)
 		return rank == rank_of_epoch(c, c->epoch) ? LEVEL_ON_TIMELINE :
@@ -417,11 +417,11 @@ static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 }
 
 /*
- * Returns how far the nodes' common time may be outside UTC's error bound
- * before it is reset to UTC. age_ns is the time since the current epoch began;
- * each reset begins a new one. While age_ns is small, the drift during that
- * time is allowed too. So a bad oscillator does not cause a reset every few
- * seconds.
+ * The nodes' common time is reset to UTC when it lies too far outside UTC's
+ * error bound. This function returns the allowed distance. age_ns is the age of
+ * the current epoch; each reset begins a new epoch. In a young epoch, the
+ * allowed distance also includes the drift during age_ns. So a bad oscillator
+ * does not cause a reset every few seconds.
  */
 static int64_t astray_ns(const struct timesync_clock *utc, int64_t age_ns)
 {
@@ -494,11 +494,13 @@ static int64_t settle_ns(const struct carrier *c)
 static bool is_settled(struct carrier *c, int64_t raw_ns, bool sound)
 {
 	/*
-	 * The long wait, CARRIER_RETURN_NS, applies in two cases. In the first,
-	 * this node would displace a working leader. In the second, this node
-	 * leads and its clock has not jumped, but another node has used a
-	 * higher epoch number. This node then needs a still higher number, and
-	 * the other node may outbid it again.
+	 * This node takes over only after the long wait CARRIER_RETURN_NS in
+	 * two cases:
+	 *
+	 * - It would displace a working leader.
+	 * - It already leads and its clock has not jumped, but another node has
+	 *   used a higher epoch number. This node then needs a still higher
+	 *   number, which the other node may outbid again.
 	 */
 	bool returning = c->leads ? sound : carrier_works(c);
 
@@ -521,9 +523,10 @@ static uint32_t heard_count(const struct carrier *c)
 }
 
 /*
- * Returns true, with an event that makes the core ask all nodes again, while
- * the node that defined the time is lost. The nodes' old answers still show
- * that node as working.
+ * While there is no working time leader, this function makes the core ask all
+ * nodes again at short intervals. That is needed because their old answers may
+ * still show the lost leader as working. Returns true, and sets *event, if such
+ * a round of requests is due.
  */
 static bool hurry(struct carrier *c, int64_t raw_ns,
 		  struct timesync_event *event)
@@ -558,8 +561,10 @@ static bool spread_news(struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/* Returns true, with an event, if the core must begin or stop asking all
- * nodes. */
+/*
+ * Decides whether the clock core must poll all nodes. Returns true, and sets
+ * *event, if that decision has changed.
+ */
 static bool choose_whom(struct carrier *c, int64_t raw_ns,
 			struct timesync_event *event)
 {

@@ -121,8 +121,10 @@ bool corridor_add(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
  * points. */
 int64_t corridor_offset_at(const struct corridor *corridor, int64_t raw_ns);
 
-/* Returns one sigma of corridor_offset_at(). It does not include the error of a
- * wrong model. */
+/*
+ * Returns the standard deviation of the result of corridor_offset_at(). It does
+ * not include the error from a wrong model.
+ */
 double corridor_sigma_at_ns(const struct corridor *corridor, int64_t raw_ns);
 
 #endif

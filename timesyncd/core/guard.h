@@ -71,10 +71,12 @@ bool guard_path_admits(struct guard_path *path, int64_t delay_ns,
  */
 #define GUARD_TCP_AGE_MAX_NS (60 * NS_PER_SEC)
 
-/* Returns how wrong an estimate from exchanges with the round trip delay_ns may
- * be, if somebody delays only the time packets. Returns 0 if there is no sign
- * of that. tcp_rtt_ns is TCP's least round trip to the same node, or 0 if that
- * is unknown. */
+/*
+ * Returns by how much an attacker may have moved an estimate by delaying only
+ * the time packets. delay_ns is the round trip of those packets. tcp_rtt_ns is
+ * TCP's least round trip to the same node, or 0 if that is unknown. The result
+ * is 0 unless delay_ns is far longer than tcp_rtt_ns.
+ */
 int64_t guard_doubt_ns(int64_t delay_ns, int64_t tcp_rtt_ns);
 
 /*
@@ -90,7 +92,10 @@ int64_t guard_doubt_ns(int64_t delay_ns, int64_t tcp_rtt_ns);
  */
 struct guard_doubt {
 	bool on;
-	/* The number of exchanges in a row that contradict `on`. */
+	/*
+	 * The number of exchanges in a row whose round trip says that `on`
+	 * should have the opposite value.
+	 */
 	uint32_t otherwise;
 };
 

@@ -52,8 +52,8 @@ struct keyring {
 	 */
 	bool nak;
 	/*
-	 * True if, after such a NAK, an exchange has ended without an authentic
-	 * answer.
+	 * True if the keys count as refused: the server has rejected our cookie
+	 * (`nak`), and an exchange has then ended without an authentic answer.
 	 */
 	bool refused;
 	/* Static text about the fault of the last answer; NULL if it had

@@ -16,9 +16,9 @@ static void tell_of_timeline(void *ctx, const char *text)
 	const struct layers *layers = ctx;
 
 	/*
-	 * This log line is about the cluster's internal time, so call that
-	 * "timeline". In the log, "clock" means the clock that users read,
-	 * which is UTC here.
+	 * The core for the cluster's internal time calls that time "clock" in
+	 * its log lines. Replace that word by "timeline". In the log, "clock"
+	 * must mean the clock that users read, which is UTC here.
 	 */
 	if (strncmp(text, "clock ", 6) == 0)
 		story(&layers->story, "timeline %s", text + 6);

@@ -25,8 +25,10 @@
 #define MESHDATE_HOSTS_MAX 15
 /* The latest valid date, the year 2200. Sums of later dates could overflow. */
 #define MESHDATE_MOST_NS (INT64_C(7258118400) * NS_PER_SEC)
-/* A command of `raftfs clock set` is dropped if the node that keeps the
- * timeline has not moved the date within this time. */
+/*
+ * `raftfs clock set` asks the time leader to move the cluster's date. The
+ * command is dropped if the leader has not done so within this time.
+ */
 #define MESHDATE_COMMAND_NS (8 * NS_PER_SEC)
 
 /* One host's vote on the date, sent in each of its requests. All times are as
@@ -48,22 +50,30 @@ struct meshdate_ballot {
 	bool saw_past;
 
 	/*
-	 * The epoch, which numbers the time leader that the sender follows; 0
-	 * if the sender's clock has no error bound.
+	 * The epoch of the sender's clock; each new time leader begins a new
+	 * epoch. The value is 0 if the sender's clock has no error bound.
 	 */
 	uint64_t epoch;
-	/* The nodes' common time in that epoch, as the sender read it. */
+	/*
+	 * The nodes' common time, as the sender's clock showed it in `epoch`.
+	 */
 	int64_t timeline_ns;
 	/*
 	 * The epoch in which the date was first chosen or last moved; 0 if it
 	 * is unknown. Later epochs only continue that date.
 	 */
 	uint64_t origin;
-	/* How strong the evidence for the timeline's date is. */
+	/*
+	 * How strong the evidence is that the nodes' common time has the right
+	 * date.
+	 */
 	enum evidence_rank rank;
 
-	/* True if the ballot carries a `raftfs clock set`. The command is to
-	 * move the date of `epoch`, and of no other epoch, by command_by_ns. */
+	/*
+	 * True if the sender passes on an administrator's `raftfs clock set`.
+	 * That command asks to move the date by command_by_ns. It is valid only
+	 * for `epoch`.
+	 */
 	bool commands;
 	int64_t command_by_ns;
 };
@@ -83,8 +93,10 @@ struct meshdate_host {
 
 struct meshdate_report {
 	bool told; /* A request of that host has arrived. */
-	/* The request had no ballot (vote on the date), so the node runs an
-	 * earlier release. */
+	/*
+	 * True if that host's request had no vote on the date. The host then
+	 * runs an earlier release.
+	 */
 	bool is_old;
 	struct meshdate_ballot ballot;
 	int64_t raw_ns; /* Raw time at which the request arrived. */
@@ -95,8 +107,10 @@ struct meshdate {
 	/* The last report of each host, this one included. */
 	struct meshdate_report reports[MESHDATE_HOSTS_MAX];
 	bool has_utc;
-	/* True if the node that keeps the timeline runs an earlier release.
-	 * That node ignores the votes on the date, so `rank` means nothing. */
+	/*
+	 * True if the time leader runs an earlier release. Such a leader
+	 * ignores the hosts' votes on the date, so `rank` means nothing.
+	 */
 	bool old_carrier;
 
 	uint64_t origin;
@@ -129,9 +143,11 @@ struct meshdate {
 void meshdate_init(struct meshdate *date, uint32_t count, uint32_t self,
 		   int64_t raw_ns);
 
-/* Renews this host's ballot, its vote on the date. Call it before each decision
- * and each request. `carrier` is the index of the host whose raw clock defines
- * the timeline. */
+/*
+ * Renews this host's ballot, its vote on the date. Call it before each decision
+ * and each request. `timeline` is the nodes' common time, and `carrier` is the
+ * index of the host whose raw clock defines that time.
+ */
 void meshdate_look(struct meshdate *date, const struct meshdate_host *host,
 		   const struct timesync_clock *timeline, uint32_t carrier,
 		   int64_t raw_ns);
@@ -155,10 +171,13 @@ bool meshdate_awaits(const struct meshdate *date, uint32_t heard);
 int64_t meshdate_first_ns(const struct meshdate *date, uint32_t heard,
 			  int64_t raw_ns, int64_t wall_ns);
 
-/* Weighs the hosts' votes on the date. Call it on the node that keeps the
- * timeline. The epoch began at the date began_ns, and now reads now_ns. If the
- * date must move, sets *to_ns and returns the strength of the evidence for the
- * move. Otherwise returns EVIDENCE_NONE, and may mark the date as confirmed. */
+/*
+ * The time leader calls this to weigh the hosts' votes on the date. began_ns is
+ * the nodes' common time at the start of the present epoch, and now_ns is that
+ * time now. If the date must move, the function sets *to_ns, and returns the
+ * strength of the evidence for the move. Otherwise it returns EVIDENCE_NONE,
+ * and may mark the date as confirmed.
+ */
 enum evidence_rank meshdate_judge(struct meshdate *date, uint32_t heard,
 				  int64_t began_ns, int64_t now_ns,
 				  int64_t *to_ns);
@@ -173,9 +192,12 @@ void meshdate_continued(struct meshdate *date, uint64_t from_epoch,
 void meshdate_moved(struct meshdate *date, uint64_t epoch,
 		    enum evidence_rank by);
 
-/* Asks the node that keeps the timeline to move the date of `epoch` by by_ns.
- * Returns NULL if our next requests will carry the command, and otherwise
- * static text that says why they will not. */
+/*
+ * Asks the time leader to move the cluster's date by by_ns, for `raftfs clock
+ * set`. The command is valid only in `epoch`, and is sent inside our next time
+ * requests. Returns NULL, or static text that says why the command will not be
+ * sent.
+ */
 const char *meshdate_command(struct meshdate *date, uint64_t epoch,
 			     int64_t by_ns);
 

@@ -62,7 +62,9 @@ struct ntp_identity {
 	uint8_t stratum; /* The stratum to state while the clock is usable. */
 	uint32_t refid;
 	int8_t precision;
-	/* An error that is added to the clock's bound. */
+	/*
+	 * An extra error, which is added to the root dispersion of each answer.
+	 */
 	int64_t dispersion_ns;
 };
 
@@ -140,8 +142,12 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 			  int64_t base_ns,
 			  struct timesync_exchange *exchange);
 
-/* The least time between requests after a kiss of death RATE: twice gap_ns, or
- * the poll interval in the kiss if that is longer; 1024 s at most. */
+/*
+ * A server asks us to slow down by a kiss of death RATE. This function returns
+ * the new least time between requests; gap_ns is the old one. The result is
+ * twice gap_ns, or the poll interval in `kiss` if that is longer. It is at most
+ * 1024 s.
+ */
 int64_t ntp_slower_gap_ns(const struct ntp_packet *kiss, int64_t gap_ns);
 
 /* Returns true if the server takes its time from the host with own_refid.

@@ -15,8 +15,10 @@
 /* Two estimates that differ by more than this many standard deviations are not
  * combined, because noise does not explain the difference. */
 #define AGREE_SIGMAS 3.0
-/* The least sigma of an estimate. Stamps are no more exact, whatever a fit
- * claims. */
+/*
+ * The least standard deviation that an estimate is given. Packet timestamps are
+ * not more exact than this, even if a fit computes a smaller value.
+ */
 #define SIGMA_LEAST_NS 50.0
 /* A reference is typically off by this fraction of its proven error, because
  * its path is asymmetric and its own sources err. No exchange can measure that
@@ -24,9 +26,9 @@
 #define BIAS_OF_DISTANCE 0.1
 /*
  * Noise in the answers of public servers moves the estimate by up to
- * CALM_SIGMAS standard deviations. The published clock follows so small a move
- * slowly. It takes CALM_OF_MEMORY times ensemble_memory_s(), the time for which
- * a measurement stays useful.
+ * CALM_SIGMAS standard deviations. The published clock follows such a small
+ * move slowly, over the time CALM_OF_MEMORY * ensemble_memory_s(). That
+ * function returns for how long a measurement stays useful.
  */
 #define CALM_SIGMAS    4.0
 #define CALM_OF_MEMORY 0.125
@@ -179,9 +181,11 @@ static struct estimate estimate_of_references(const struct timesync *t,
 			all[count++] = estimate_with_bias(&t->peers[i], raw_ns);
 	combined = publication_combine(all, count);
 	combined.sigma_ns = peer_target_doubt_ns(guide, raw_ns);
-	/* A smoothed estimate, as from a reference clock, has little noise. A
-	 * sigma of 0 makes the clock slew to it fast; a slow slew would only
-	 * add lag. */
+	/*
+	 * An estimate that the filter has smoothed, as for a reference clock,
+	 * has little noise. A slow slew towards it would only add lag. So set
+	 * its sigma to 0, which makes the clock slew fast.
+	 */
 	if (filter_is_smoothed(&guide->filter))
 		combined.sigma_ns = 0;
 	return combined;
@@ -291,8 +295,11 @@ static int64_t clip_into(int64_t v_ns, struct interval within)
 	return v_ns > within.high_ns ? within.high_ns : v_ns;
 }
 
-/* Logs once when the budget of max_correction is spent, and once when it has
- * room again. */
+/*
+ * The option max_correction limits the clock's corrections in one hour. This
+ * function logs one line when that limit is reached, and one when it no longer
+ * applies.
+ */
 static void tell_budget(struct timesync *t, uint64_t held_back)
 {
 	bool spent = t->discipline.held_back != held_back;
@@ -378,11 +385,12 @@ static void calm_line(struct timesync *t, const struct peer *guide)
 }
 
 /*
- * Returns the interval that contains the published times of all agreeing
- * sources whose stratum is no higher than that of `guide`. It allows for our
- * error in measuring those times, but not for the sources' own error bounds. A
- * time outside this interval certainly differs from all those sources, even if
- * somebody delays packets.
+ * Returns an interval that covers the times that our sources publish. It
+ * includes each agreeing source whose stratum is no higher than that of
+ * `guide`, the peer that we mainly follow. The interval allows for our error in
+ * measuring those times, but not for the sources' own error bounds. So a time
+ * outside it certainly differs from all those sources, even if somebody delays
+ * packets.
  */
 static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
@@ -407,9 +415,12 @@ static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 	return span;
 }
 
-/* Steers the published clock towards the estimate of `guide` and the peers that
- * agree, but never towards a value outside the proven interval. If `guide` is
- * NULL, the clock keeps its drift. */
+/*
+ * Steers the published clock towards the time estimated from `guide`, the peer
+ * that we mainly follow, and from the peers that agree. The target always stays
+ * inside the interval that is proven to contain the true time. If `guide` is
+ * NULL, the clock keeps its drift.
+ */
 static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 {
 	struct discipline *d = &t->discipline;

@@ -101,8 +101,11 @@ void queues_add(struct queues *queues, uint32_t number,
 		return;
 	}
 
-	/* `lopsided` ends only at half of the threshold, so that the estimate
-	 * does not flap. */
+	/*
+	 * The queues count as `lopsided` if their ratio exceeds `times`. Once
+	 * they do, the threshold is lower (half, on a logarithmic scale), so
+	 * that the result does not flap.
+	 */
 	double times = exp(BEYOND_CHANCE / (queues->lopsided ? 2 : 1) /
 			   sqrt(MIN(bends, QUEUES_POINTS)));
 	double ratio = queues->upper.mean_ns / queues->lower.mean_ns;
@@ -110,11 +113,15 @@ void queues_add(struct queues *queues, uint32_t number,
 	queues->lopsided = ratio > times || 1 / ratio > times;
 }
 
-/* Each packet's delay is a fixed part with a normal prior, plus an exponential
- * queue. The posterior of the fixed part is a normal distribution that the
- * exponential shifts, and that is cut off at z. For z far below 0, both its
- * density and its integral underflow, so Laplace's continued fraction gives
- * their ratio there. */
+/*
+ * A packet's delay is modelled as a fixed part plus a time in queues. The fixed
+ * part has a normal prior, and the time in queues is exponential. The posterior
+ * of the fixed part is then a shifted normal distribution, cut off at z.
+ *
+ * The result needs the ratio of the normal density at z to its integral up to
+ * z. For z far below 0, both values underflow. Laplace's continued fraction
+ * then gives the ratio.
+ */
 struct queues_posterior queues_posterior(double excess, double queue)
 {
 	const double z = excess - 1 / queue;

@@ -102,7 +102,11 @@ bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 
 bool schedule_is_reachable(const struct schedule *schedule)
 {
-	/* The newest bit is 0 while a request is under way. */
+	/*
+	 * `reach` has a bit for each recent request, which is set if it was
+	 * answered. Test the last three finished requests. A request under way
+	 * already has its bit, still 0, so then test four bits.
+	 */
 	return (schedule->reach & (schedule->outstanding ? 0x0f : 0x07)) != 0;
 }
 

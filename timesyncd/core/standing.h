@@ -33,14 +33,15 @@ enum standing_grade {
 	/* The hosts' clocks differ, or too few are heard. */
 	STANDING_OPEN = 1,
 	/*
-	 * No wall clock supports the cluster's time, which only continues from
-	 * a date saved before the boot. Or the hosts' clocks are split evenly
+	 * The cluster's date is unsupported, in one of two ways. Either no
+	 * host's wall clock agrees with it, and it only continues a date that
+	 * was saved before the boot. Or the hosts' clocks are split evenly
 	 * between two dates.
 	 */
 	STANDING_DATELESS = 2,
 	/*
-	 * Only on a host that is no node: none of its sources would give this
-	 * time to NTP clients.
+	 * This grade occurs only on a host that is not a node. It means that
+	 * none of the host's time sources would serve this time to NTP clients.
 	 */
 	STANDING_UNSERVED = 3,
 };
@@ -85,21 +86,24 @@ struct standing {
 	bool confirmed;
 	uint32_t stance;
 	/*
-	 * The confirmed date at the last update, as an offset from raw time; 0
-	 * if the grade was not STANDING_BACKED then.
+	 * The cluster's time minus raw time at the last update, if the grade
+	 * was STANDING_BACKED then; otherwise 0.
 	 */
 	int64_t backed_ns;
 	/* The cluster's own time at the last update. Its epoch is 0 if there is
 	 * none. */
 	struct timesync_clock line;
 	uint32_t steps; /* facts->steps as of `line`. */
-	/* Raw time at which `line` jumped, while it is unknown whether the
-	 * cluster moved its date on purpose; otherwise 0. */
+	/*
+	 * When the cluster's own time (`line`) jumps, it is unknown at first
+	 * whether the cluster has moved its date on purpose. Until that is
+	 * known, this is the raw time of the jump; otherwise 0.
+	 */
 	int64_t jumped_ns;
 	/*
-	 * True from a deliberate move of the cluster's date until absent hosts
-	 * can no longer undo the move. When it ends, this host's wall clock
-	 * stops voting for the old date.
+	 * True while a deliberate move of the cluster's date is provisional,
+	 * because absent hosts could still undo it. Once the move is final,
+	 * this host's wall clock stops voting for the old date.
 	 */
 	bool moved;
 	/* Raw time of the last deliberate move of the date; 0 if there was

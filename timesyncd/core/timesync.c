@@ -352,9 +352,12 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 			  wanting, &t->prng);
 }
 
-/* Takes an earlier exchange again, with a more exact T3. Returns true if it
- * contradicts the peer's other samples. The clock must then be recomputed at
- * once, and not only at the reply that follows. */
+/*
+ * Processes an earlier exchange again, because the peer has sent a more exact
+ * time for the departure of its answer (T3). Returns true if the exchange now
+ * contradicts the peer's other samples. The caller must then recompute the
+ * clock at once, without waiting for the next reply.
+ */
 static bool on_refined(struct timesync *t, int64_t raw_ns,
 		       const struct timesync_exchange *exchange)
 {
@@ -419,8 +422,11 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		begin_epoch(t, event->epoch.epoch);
 	t->epoch.leader = leader;
 	t->epoch.meshed = event->epoch.meshed;
-	/* A restarted raftd may name an older epoch for a while. The epoch that
-	 * we know then continues, but this node does not lead it. */
+	/*
+	 * After a restart, raftd may report an older epoch for a while. We then
+	 * stay in the newer epoch that we know, but this node does not count as
+	 * its leader.
+	 */
 	t->epoch.leads = event->epoch.self && event->epoch.epoch != 0 &&
 			 event->epoch.epoch == t->epoch.number;
 

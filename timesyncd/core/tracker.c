@@ -12,9 +12,11 @@
  * noise of the timestamps then matters, and the tracker does not model it. */
 #define QUEUE_LEAST_NS 5000.0
 #define TRIPS_LEAST    48u
-/* If one direction has much longer queues, the tracker is used once both
- * directions' mean delays add up to this. The tracker is then more accurate
- * than the straight-line fit of corridor.h. */
+/*
+ * If one direction has much longer queues than the other, the tracker can be
+ * more accurate than the straight-line fit of corridor.h. It is then used only
+ * if the mean queueing delays of both directions add up to at least this much.
+ */
 #define ONE_WAY_LEAST_NS 50000.0
 /* This is added to each model's weight at each point. So a model that has
  * predicted badly can regain weight when the clock's behaviour changes. */
@@ -25,9 +27,12 @@
 /* A packet that comes this many sigmas earlier than a model allows refutes that
  * model. */
 #define REFUTED_SIGMAS 8.0
-/* The tracker restarts if its delay without queues differs from that of the
- * straight-line fit (corridor.h) by this many mean queueing delays. The
- * tracker's value then belongs to a former route. */
+/*
+ * The tracker and the straight-line fit (corridor.h) both estimate the path's
+ * delay without queues. If they differ by this many mean queueing delays, the
+ * tracker's estimate still belongs to a former route. The tracker then
+ * restarts.
+ */
 #define ASTRAY_QUEUES 0.5
 /*
  * one_way is set only after one direction has had far longer queues for this
@@ -47,8 +52,11 @@
  * restarts only if its offset differs from that fit by more.
  */
 #define LOPSIDED_QUEUES 4.0
-/* A round trip has met no queue (is "clear") if it exceeds the least one by
- * less than CLEAR_NS and less than CLEAR_QUEUES mean queues. */
+/*
+ * A round trip counts as "clear", which means that it met no queue, if it is
+ * close to the shortest round trip. The difference must be below CLEAR_NS, and
+ * below CLEAR_QUEUES times the mean queueing delay.
+ */
 #define CLEAR_NS     25000.0
 #define CLEAR_QUEUES 0.1
 #define CLEAR_MOST   8u
@@ -291,8 +299,11 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 		tracker->on = false;
 		return;
 	}
-	/* An unchanged at_ns means that a better exchange or timestamp has
-	 * replaced the newest point. Undo the old point first. */
+	/*
+	 * If at_ns is unchanged, the newest measurement is not a further point.
+	 * It replaces the previous point by a better exchange or timestamp. So
+	 * first restore the state from before that previous point.
+	 */
 	if (corridor->at_ns == tracker->now.at_ns)
 		tracker->now = tracker->before;
 	else

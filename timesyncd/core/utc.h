@@ -30,8 +30,11 @@
 #include "timesyncd/core/relapse.h"
 #include "timesyncd/core/select.h"
 
-/* A large step is believed only after this time, in which a server answers
- * twice more. So one wild answer moves nothing. */
+/*
+ * A large step of the references' time is believed only after it has lasted
+ * this long. A server answers twice more in this time, so a single wild answer
+ * does not move the clock.
+ */
 #define UTC_CONFIRM_NS	    (5 * NS_PER_SEC)
 #define UTC_FORWARD_SURE_NS (2 * NS_PER_SEC)
 #define UTC_STANDSTILL_NS   (30 * NS_PER_SEC)
@@ -55,8 +58,11 @@ struct utc {
 	/* The id of the node from which we take UTC (the relay); 0 if there is
 	 * none. */
 	uint32_t relay;
-	/* Raw time at which we last accepted the relay's warning that its bound
-	 * was wrong; 0 if we never did. */
+	/*
+	 * The relay is the node from which we take UTC. It warns us if its
+	 * error bound was wrong. This is the raw time at which we last accepted
+	 * such a warning; 0 if we never did.
+	 */
 	int64_t warned_ns;
 	/* Counts the references' steps, so that only the first few are
 	 * logged. */
@@ -67,12 +73,16 @@ struct utc_verdict {
 	/* The interval for UTC, and the peers that agree. selected.verdict is
 	 * never SELECT_SELF_BROKE or SELECT_LEADER_BROKE. */
 	struct select_result selected;
-	/* The peer index whose element of `voices` now holds the majority's
-	 * interval; -1 if there is no majority. The peer is a reference, or a
-	 * node that has references. */
+	/*
+	 * The index of the peer that represents the majority; -1 if there is no
+	 * majority. The peer is a reference, or a node that has references.
+	 * utc_judge() stores the majority's interval in voices[reference].
+	 */
 	int reference;
-	/* The host's wall clock can be a reference. This is its peer index
-	 * while the other nodes outvote it; otherwise -1. */
+	/*
+	 * The host's wall clock can be configured as a reference. While the
+	 * other nodes outvote that clock, this is its peer index; otherwise -1.
+	 */
 	int denied;
 };
 
@@ -85,8 +95,11 @@ struct utc_verdict {
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices);
 
-/* Call after the publication. Sets the clock's leap flag, and the reason if a
- * step keeps the clock UNSYNCED. */
+/*
+ * Call it after t->clock was published. It sets the clock's leap flag. If the
+ * clock is UNSYNCED because the references' time has stepped, it also explains
+ * that in t->why.
+ */
 void utc_published(struct timesync *t, int64_t raw_ns);
 
 #endif

@@ -92,8 +92,9 @@ struct inventory_span {
 	uint32_t chunk_offset;
 	uint32_t bytes;
 	/*
-	 * The file that has the bytes: an archive's position among the backups,
-	 * or a file's position in the restore.
+	 * The number of the file that has the bytes. For a backup's archive,
+	 * that is its position among the backups. For a restored file, it is
+	 * the file's position in the restore.
 	 */
 	uint64_t file;
 	uint64_t at; /* offset in that file */

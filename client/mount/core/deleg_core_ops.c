@@ -244,10 +244,10 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 }
 
 /*
- * Counts the change, to recognise bursts of changes by one thread or in one
- * directory. Only a change of names is counted for its directory here. For a
- * change of a file the directory is not known yet, so deleg_core_acquire_pays()
- * counts it.
+ * Counts the change, to recognise bursts of changes. Bursts are counted for
+ * each thread and for each directory. This function counts a change for its
+ * directory only if it is a change of names. The directory of a changed file is
+ * not known yet, so deleg_core_acquire_pays() counts that case later.
  */
 static void note_attempt(struct deleg_core *core, struct deleg_core_now now,
 			 struct deleg_core_change *change)
@@ -331,8 +331,11 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 			       : perform(core, now, change->command, change);
 	if (verdict == DELEG_TREE_WANTS && !change->was_refused)
 		return DELEG_CORE_ACQUIRE;
-	/* The change touches delegated inodes, but the cluster will make it
-	 * directly. The tree would miss it, so the delegation must end. */
+	/*
+	 * The change touches delegated inodes, but must be sent directly to the
+	 * cluster. The mount's copy of those inodes (the tree) would then lack
+	 * the change, so the delegation must end.
+	 */
 	if (verdict != DELEG_TREE_LEAVE)
 		deleg_core_begin_end(core);
 	if (verdict == DELEG_TREE_LEAVE && offers(change))
@@ -563,9 +566,12 @@ bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
 	if (!deleg_core_is_active(core, now) ||
 	    !deleg_core_is_behind(core, read->ino))
 		return false;
-	/* A program reads back the large file that it is writing. The tree
-	 * lacks that file's data, but the write cache can serve such reads. So
-	 * later writes to the file bypass the delegation. */
+	/*
+	 * A program reads back a large file that it is writing. The
+	 * delegation's tree does not keep the data of such a file, so it cannot
+	 * serve these reads. The write cache can, so make later writes to the
+	 * file bypass the delegation.
+	 */
 	if (deleg_tree_is_streamed(core->tree, read->ino))
 		deleg_tree_send_away(core->tree, read->ino);
 	read->number = core->number;
@@ -610,9 +616,11 @@ static enum deleg_core_lookup_step look_here(struct deleg_core *core,
 	return DELEG_CORE_LOOKUP_ATTR;
 }
 
-/* The tree has supplied the name's inode, and the cluster has supplied its
- * attributes. The two answers fit together only if the same delegation is still
- * active. */
+/*
+ * The lookup has found the inode's number in the delegation's tree, and the
+ * cluster has now sent the inode's attributes. These two answers may be
+ * combined only if the same delegation is still active.
+ */
 static enum deleg_core_lookup_step attr_heard(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct deleg_core_lookup *lookup)

@@ -48,18 +48,25 @@ struct deleg_walk {
 	 * `seen`. */
 	struct deleg_path common;
 	int32_t process; /* the process of the latest visit */
-	/* The directory whose modification time was set at the start of the
-	 * walk; 0 if there is none. */
+	/*
+	 * The directory in which the walk began, if the program began by
+	 * setting that directory's modification time, as rsync does; otherwise
+	 * 0.
+	 */
 	uint64_t dated_dir;
-	/* True if `seen` has only directories whose files got hard links
-	 * elsewhere, as the source of cp -al does. */
+	/*
+	 * True while the program makes hard links, as cp -al does. `seen` then
+	 * has only the directories that contain the links' source files.
+	 */
 	bool follows_links;
 
 	/* A ring with keys of the latest changed files, so that each file
 	 * counts once. */
 	uint64_t files[DELEG_WALK_FILES];
-	/* The number of different files that were changed since `common` last
-	 * moved. */
+	/*
+	 * The number of different files that the program has changed since
+	 * `common` was last set to another directory.
+	 */
 	uint64_t file_count;
 	int64_t changed_raw_ns; /* when file_count last rose */
 
@@ -88,9 +95,11 @@ enum deleg_walk_step {
 	DELEG_WALK_LINKS_FROM, /* one of its files gets a link elsewhere */
 };
 
-/* Call for a change in path->dirs[0] if that directory is not delegated.
- * Returns how much the delegation should take: 1 for the directory's subtree, 2
- * for its parent's, and so on. Returns 0 if the change is not part of a walk.
+/*
+ * Call it for a change in the directory path->dirs[0], if that directory is not
+ * delegated. If the change is part of a walk through a tree, the result says
+ * which subtree the mount should acquire. That is 1 for the directory's own
+ * subtree, 2 for its parent's, and so on. Otherwise the result is 0.
  */
 uint32_t deleg_walk_visit(struct deleg_walk *walk,
 			  const struct deleg_path *path,

@@ -41,9 +41,9 @@
  * gets timeouts of 0 (K7). */
 #define LESSEE_REPLY_NS (LEASES_MARGIN_NS / 5)
 /*
- * Once another session has recalled an inode, the mount is careful with all
- * inodes of that block. It requests the lease of such an inode only if no other
- * session has changed the inode for this time (K2).
+ * After a recall, the mount requests leases cautiously in the whole block of
+ * inode numbers around the recalled inode. It requests an inode of that block
+ * only if no other session has changed the inode for this long (K2).
  */
 #define LESSEE_QUIET_NS NS_PER_SEC
 
@@ -59,10 +59,12 @@ struct lessee_block {
 	uint64_t granted_tick;
 	uint64_t returned_tick;
 
-	/* These three describe the block's latest recall. recalled_ino is the
-	 * inode that another session wanted; 0 if there was no recall.
-	 * returned_index is the log index of the return; UINT64_MAX until it is
-	 * known. */
+	/*
+	 * These three fields describe the latest recall of an inode of this
+	 * block. recalled_ino is the inode that another session wanted; 0 if
+	 * there was no recall. returned_index is the log index at which the
+	 * mount gave the lease back; UINT64_MAX until that index is known.
+	 */
 	uint64_t recalled_ino;
 	uint64_t returned_index;
 	int64_t recalled_ns;
@@ -81,7 +83,10 @@ struct lessee_block {
 struct lessee_slot {
 	uint32_t changing; /* the number of this mount's changes under way */
 	uint64_t tick;	   /* lessee.tick when the last such change ended. */
-	/* An upper bound for the log indexes of those changes. */
+	/*
+	 * No change that this mount has made in this slot has a higher log
+	 * index than this.
+	 */
 	uint64_t index;
 	/* No other session has changed a leased inode of this slot after this
 	 * log index. */
@@ -100,14 +105,17 @@ struct lessee_seen {
 	int64_t foreign_ns;
 	uint64_t told_version;
 	int64_t told_ns; /* when the kernel got told_version */
-	/* The thread whose GETATTR got told_version; -1 once that thread has
-	 * certainly processed the reply. */
+	/*
+	 * The thread whose GETATTR was answered with the attributes of
+	 * told_version. It becomes -1 once the kernel has certainly processed
+	 * that answer.
+	 */
 	int32_t told_caller;
 	int64_t lent_ns;
 	/*
-	 * The kernel processes a reply only when the calling thread runs again.
-	 * This is the thread that got the replies with a cache timeout which
-	 * may still be unprocessed; 0 if several threads got such replies.
+	 * The thread that got the latest replies that let the kernel cache the
+	 * attributes; 0 if several threads got such replies. It matters because
+	 * the kernel processes a reply only when the calling thread runs again.
 	 */
 	int32_t lent_caller;
 };
@@ -177,11 +185,16 @@ struct lessee {
 	bool wants_block;
 	bool is_idle; /* all inodes but the open ones have been returned */
 
-	/* `granted` has the inode ranges of the last LESSEE_ASK. The mount
-	 * confirms them by a LESSEE_CHECK only when all changes of names that
-	 * began before the ASK's answer have ended. naming[] counts the changes
-	 * of names under way, separately for each value of `phase`. Each answer
-	 * to an ASK flips `phase` between 0 and 1. */
+	/*
+	 * `granted` has the inode ranges that the cluster granted at the last
+	 * LESSEE_ASK. The mount must still confirm them by a LESSEE_CHECK.
+	 * Before that, it waits for those of its changes of names that began
+	 * before the grant arrived.
+	 *
+	 * naming[] counts the changes of names under way. A change is counted
+	 * at the index that `phase` had when the change began. Each answer to
+	 * an ASK flips `phase` between 0 and 1.
+	 */
 	size_t granted_count;
 	struct hold_run granted[COMMAND_RUNS_MAX];
 	uint32_t naming[2];
@@ -235,9 +248,10 @@ void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
 bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
 			const struct lessee_seen *seen);
 /*
- * Requests the lease of a directory that is an ancestor of many listed inodes,
- * even if the directory has just changed. Only the ancestors on one path are
- * requested each second. Calls with the same look->now_ns count as one path.
+ * Call this for each directory on the path above many listed inodes. It
+ * requests the directory's lease, even if the directory has just changed. At
+ * most one path is requested each second. Calls with the same look->now_ns
+ * belong to one path.
  */
 void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look);
 /* Requests all wanted inodes at once, because a program waits for them. */
@@ -247,23 +261,34 @@ void lessee_hurry_wanted(struct lessee *lessee);
  * block is leased early. */
 void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns);
 
-/* Returns for how many ns no other session can change the inode. Returns 0
- * unless the inode has been leased since `tick`, an earlier value of the event
- * counter lessee->tick. */
+/*
+ * Returns for how many more ns the lease keeps other sessions from changing the
+ * inode. `tick` is an earlier value of the event counter lessee->tick. The
+ * result is 0 unless the inode has been leased ever since then.
+ */
 int64_t lessee_left_ns(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		       int64_t now_ns);
-/* For an inode that was leased at `tick`: returns true if it has been leased
- * without interruption since. */
+/*
+ * Returns true if the mount has had the inode's lease without interruption
+ * since the event counter lessee->tick had the value `tick`. The inode must
+ * have been leased at that time.
+ */
 bool lessee_has_kept(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		     int64_t now_ns);
-/* Returns true if this mount has not been changing the inode or name with this
- * hash at any time since lessee->tick had the value `tick`. */
+/*
+ * Returns true if this mount has had no change of an inode or name under way
+ * since the event counter lessee->tick had the value `tick`. `hash` identifies
+ * that inode or name.
+ */
 bool lessee_is_unchanged(const struct lessee *lessee, uint64_t hash,
 			 uint64_t tick);
 
-/* Returns for how many ns the kernel may cache these attributes. That is 0
- * unless the inode has been leased since before the read (K3). Otherwise the
- * attributes now count as "lent": a recall must make the kernel drop them. */
+/*
+ * Returns for how many ns the kernel may cache the attributes that were read in
+ * `look`. The result is 0 unless the inode was leased before that read, and
+ * still is (K3). After any other result, the attributes count as "lent": a
+ * recall must make the kernel drop them.
+ */
 int64_t lessee_lend(struct lessee *lessee, const struct lessee_look *look);
 
 /* Records that the reply to this read lets the kernel cache the attributes. */

@@ -27,7 +27,8 @@
 
 /*
  * After a recall, the mount leaves the writer some time before it requests the
- * inode again. That time doubles at most this often, to 1.2 s.
+ * inode again. If that time was too short, the mount doubles it. This is the
+ * most doublings in a row, which gives 1.2 s.
  */
 #define MISSED_TURNS_MAX 3u
 

@@ -54,8 +54,11 @@ struct stops {
 	struct stops_effects effects;
 	_Atomic bool is_started;
 	struct worker_thread sweeper;
-	/* The value of losses.count when pages were last dropped. Only the
-	 * thread `sweeper` uses this field and the next. */
+	/*
+	 * The value of losses.count when the kernel was last told to drop the
+	 * cached pages of files with lost data. Only the thread `sweeper` uses
+	 * this field and the next.
+	 */
 	uint64_t dropped_count;
 	int64_t aged_raw_ns;
 

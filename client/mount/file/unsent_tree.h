@@ -87,8 +87,9 @@ struct unsent_inode {
 	 */
 	bool is_sought;
 	/*
-	 * The search in the cluster finds names of this inode. This counts
-	 * those of them that an unsent change removes.
+	 * The number of this inode's names in the cluster that unsent changes
+	 * remove. Only names that the search in the cluster has found are
+	 * counted.
 	 */
 	uint32_t removed_count;
 	/* Its path before the unsent renames, owned by this struct; NULL if
@@ -96,8 +97,9 @@ struct unsent_inode {
 	char *old_path;
 	bool has_data; /* its content has unsent changes */
 	/*
-	 * The length of the file's content in the cluster that remains after
-	 * the unsent truncations; UINT64_MAX if there are none.
+	 * The file's content in the cluster is still valid up to this length;
+	 * unsent truncations cut off the rest. UINT64_MAX if there is no unsent
+	 * truncation.
 	 */
 	uint64_t kept_bytes;
 	bool is_found; /* in_cluster is valid */

@@ -57,8 +57,11 @@ struct agreement_nodes {
 struct agreement_verdict {
 	/* The newest entry at which a majority had this node's digest. */
 	uint64_t agreed_index;
-	/* The newest entry after agreed_index at which some node differs from
-	 * this one; 0 if there is no such entry. */
+	/*
+	 * The index of the newest log entry at which some node's state differs
+	 * from this node's. Only entries after agreed_index count. 0 if there
+	 * is no such entry.
+	 */
 	uint64_t differing_index;
 	uint32_t differing; /* bit mask of the nodes that differ */
 	/*

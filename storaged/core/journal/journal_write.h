@@ -18,8 +18,11 @@ void journal_write_command(struct apply *a);
 void journal_write_rename(struct apply *a, const struct inode *moved,
 			  const struct inode *other);
 
-/* Record a directory's permissions. Call this before an inode is removed, or
- * gets another mode, owner or ACL. */
+/*
+ * Adds a journal record with a directory's present permissions; does nothing
+ * for other inodes. Call it before the inode is removed, or gets another mode,
+ * owner or ACL.
+ */
 void journal_write_rights(struct apply *a, const struct inode *inode);
 
 #endif

@@ -246,8 +246,8 @@ static enum rfs_err turn_off(struct apply *a, struct catalog *catalog)
 	set_mode(a, catalog, empties ? CATALOG_EMPTYING : CATALOG_RETURNING);
 	if (empties)
 		/*
-		 * In CATALOG_EMPTYING, this field counts object ids, not chunk
-		 * ids.
+		 * The scan in the mode CATALOG_EMPTYING goes through object
+		 * ids, and not chunk ids. So it starts again at 0.
 		 */
 		catalog->scanned_below = 0;
 	return RFS_ERR_OK;

@@ -565,8 +565,9 @@ static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 	if (done)
 		return from;
 	/*
-	 * An inode can have only one unfinished change. chunkmap_may_change()
-	 * has made the command wait if there was one.
+	 * An inode can have only one unfinished change of its extents (a
+	 * remap), and it cannot have one here. Otherwise chunkmap_may_change()
+	 * would have made this command wait.
 	 */
 	if (inode->remap.to)
 		kv_corrupt(a->kv);
@@ -951,9 +952,10 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 	if (inode->remap.to)
 		return wait_for_remap(a, inode);
 	/*
-	 * Record the range in which extents must still move. For a move down (a
-	 * collapse), that range reaches to INODE_SIZE_MAX, because any write
-	 * after `to` could meet extents that have not moved.
+	 * Record the range in which extents must still move. For a move to
+	 * lower offsets (a collapse), the range has no upper end. The reason is
+	 * that a write anywhere after `to` could meet extents that have not
+	 * moved yet.
 	 */
 	if (to < from)
 		inode->remap = (struct inode_remap){to, INODE_SIZE_MAX, shift};

@@ -13,8 +13,9 @@
 
 #define HEAD_BYTES 17u
 /*
- * Bytes of the two length fields of an encoded extended attribute. Its name has
- * at least one byte, which bounds the size of the encoding.
+ * Each encoded extended attribute has two length fields, which together take
+ * this many bytes. Its name has at least one byte. So the encoding needs at
+ * most 1 + LENGTHS_BYTES bytes for each byte of names and values.
  */
 #define LENGTHS_BYTES 5u
 

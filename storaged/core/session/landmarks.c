@@ -60,8 +60,9 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 	if (!agree(seen, landmarks->latest))
 		return false;
 	/*
-	 * Compare with the remembered log entries, newest first. If one at or
-	 * before `seen` can be in the same log as `seen`, all earlier ones can
+	 * Compare the client's entry `seen` with the remembered entries, newest
+	 * first. Stop at the first remembered entry that is not after `seen`.
+	 * If that entry can be in the same log as `seen`, all earlier ones can
 	 * too.
 	 */
 	for (uint64_t i = 1; i <= count; i++) {
@@ -78,8 +79,9 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 }
 
 /*
- * Without is_current, a mismatch gives only UNSURE. This node may be out of
- * date, and its own log may be the one that will be given up (E7).
+ * If the client's claim does not match this node's log, the verdict is only
+ * UNSURE unless is_current is set. The reason is that this node may be out of
+ * date. Its own log may then be the one that will be given up (E7).
  */
 enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
 				       const struct landmarks_claim *claim,

@@ -222,8 +222,8 @@ static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
 }
 
 /*
- * Removes from the lease those inode numbers that the command has just added,
- * but that belong to the delegation `hold`.
+ * The command has just added inode numbers to `lease`. This function removes
+ * those of them again that belong to the delegation `hold`.
  */
 static void leave_held(struct apply *a, struct hold *lease, uint64_t hold)
 {
@@ -278,8 +278,11 @@ enum rfs_err leases_take(struct apply *a)
 
 /*
  * delegations_admit() has already recalled other sessions' leases and
- * delegations of the file. No file is added to a recalled file delegation,
- * because the cluster could then break it sooner than its holder expects.
+ * delegations of the file.
+ *
+ * If the session's own file delegation is being recalled, the file is not added
+ * to it. The cluster could otherwise take the file away sooner than the session
+ * expects.
  */
 enum rfs_err leases_take_file(struct apply *a)
 {

@@ -61,7 +61,10 @@ static void save(struct apply *a, uint64_t ino,
 	a->effects->locks_ino = ino;
 	lock_claims_note(a, ino, &record->table);
 	if (record->borrower == 0 && record->table.count == 0) {
-		/* A release or a cancel may find no record. */
+		/*
+		 * The file has no locks now, so delete its record. After an
+		 * unlock or a cancelled wait, there may be no record to delete.
+		 */
 		if (kv_get(a->kv, key_number(&key, KEY_LOCKS, ino), &old) ==
 		    RFS_ERR_OK)
 			kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
@@ -559,8 +562,9 @@ void locks_erase(struct apply *a, uint64_t ino)
 			const uint64_t session = record.table.locks[i].session;
 
 			/*
-			 * A session with several locks has only one index
-			 * record, which may be deleted already.
+			 * The index has one record for all locks of a session
+			 * on this file. An earlier turn of this loop may have
+			 * deleted it already.
 			 */
 			if (locks_concern(a->kv, session, ino))
 				kv_del(a->kv, key_pair(&key, KEY_LOCKER,
@@ -587,7 +591,7 @@ uint64_t locks_recalled(struct kv *kv, uint64_t session)
 	return ino;
 }
 
-/* --- the next session of a mount --- */
+/* --- passing locks on to a mount's next session --- */
 
 static void give_up_ended(struct apply *a, uint64_t ino)
 {
@@ -626,9 +630,10 @@ static enum rfs_err check_heir(struct apply *a)
 }
 
 /*
- * Gives a mount's new session the listed locks of its expired session. The
- * claim (lock_claims.h) does not list locks that an earlier new session of the
- * mount got back. So the file's present locks are checked too.
+ * A mount's session has expired, and its new session asks to get the `listed`
+ * locks back. lock_claims.h keeps a record of the locks that may be claimed.
+ * That record lacks any locks that the mount has got back in another session
+ * meanwhile. So this function also checks the file's present locks.
  *
  * A program may have changed a memory mapping of the file without a lock. The
  * mount then gets its lock delegation back, until it has written those changes

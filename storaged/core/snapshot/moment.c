@@ -1,4 +1,7 @@
-/* The records of recovery points, and their indexes. */
+/*
+ * Stores the records of "moments", the kept past states of the tree, and their
+ * indexes.
+ */
 #include "storaged/core/snapshot/moment.h"
 
 #include <string.h>
@@ -7,8 +10,9 @@
 
 #define HEAD_BYTES 32u
 /*
- * Unless era_ns is 0, a zero byte and four 64-bit times follow the name in a
- * stored struct moment.
+ * The size of an optional part of a stored struct moment. That part follows the
+ * name, and consists of a zero byte and four 64-bit times. It is left out if
+ * era_ns is 0.
  */
 #define DATE_BYTES 33u
 /* The record of an undo point ends with a zero byte and end_ns. */

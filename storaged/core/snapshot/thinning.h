@@ -27,8 +27,9 @@
 
 struct thinning {
 	/*
-	 * The last pass may drop any past state that keeps more bytes of
-	 * overwritten data than this.
+	 * The search for past states to drop runs in passes. In the last pass,
+	 * a state qualifies if it keeps more than this many bytes of
+	 * overwritten data.
 	 */
 	uint64_t much_bytes;
 	/*
@@ -42,13 +43,14 @@ struct thinning {
 	bool knows_oldest;
 	uint32_t oldest_worth;
 	/*
-	 * Log time of the oldest past state, for which oldest_worth was
-	 * counted.
+	 * Log time of the past state that was the oldest one when oldest_worth
+	 * was counted.
 	 */
 	int64_t oldest_ns;
 	/*
-	 * Log time of the second oldest state. oldest_worth is valid only while
-	 * that state exists.
+	 * Log time of the second oldest past state when oldest_worth was
+	 * counted. If that state is dropped, oldest_worth must be counted
+	 * again.
 	 */
 	int64_t second_ns;
 	/*
@@ -86,7 +88,10 @@ enum thinning_result {
 	THINNING_CHOSEN, /* propose thinning_command() */
 	/* The retention window has only one past state left. */
 	THINNING_LAST,
-	/* Nothing more can be dropped while spares_worth is set. */
+	/*
+	 * No further past state may be dropped, because the caller has set
+	 * spares_worth to keep the last versions of deleted files.
+	 */
 	THINNING_SPARED,
 };
 
@@ -105,9 +110,10 @@ enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 struct command thinning_command(const struct thinning *thinning);
 
 /*
- * Tells the search how many past states its command has dropped. If those are
- * fewer than were chosen, because another node was faster, the pass begins
- * again.
+ * Call it when the command from thinning_command() was applied. ended_count is
+ * the number of past states that the command has dropped. It is lower than
+ * intended if another node was faster; the search then repeats its present
+ * pass.
  */
 void thinning_applied(struct thinning *thinning, uint64_t ended_count);
 
@@ -121,9 +127,9 @@ bool thinning_is_last(struct kv *kv, const struct meta *meta);
 bool thinning_has_past(struct kv *kv, const struct meta *meta);
 
 /*
- * Returns a later start for the retention window, as a log time. With that
- * start, the window loses about its oldest quarter, and at least one past
- * state.
+ * Chooses how to shorten the retention window, the period for which past states
+ * are kept. Returns the log time at which the window should start. The window
+ * then loses about its oldest quarter, and at least one past state.
  */
 int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta);
 

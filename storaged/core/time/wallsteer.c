@@ -18,12 +18,12 @@
  */
 #define CRUISE_ORDINARY_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
 #define CRUISE_MAX_PPB	    (SHIFTLINE_STEEPEST_PPB / 2)
-/* Two ordinary oscillators differ by less than this. */
+/* The rates of two ordinary oscillators differ by less than this. */
 #define UNLIKE_PPB 400000
 /*
  * A change of rate is normally announced SHIFTLINE_LEAD_NS before it takes
- * effect. With a frequency error this large, the clock uses up its whole
- * tolerance during that wait.
+ * effect. If the rate is wrong by this much, the clock's error reaches the
+ * tolerated limit during that wait.
  */
 #define LEAD_SPOILS_PPB 80000
 /*
@@ -33,8 +33,9 @@
 #define TURN_SLEW_PPB  (PPB / 12)
 #define SHORT_TREND_NS (30 * NS_PER_SEC)
 /*
- * A clock error is slewed away over this time, if the largest rate allows. NTP
- * clients follow 10 ms in 256 s, or 40 ppm, without a step.
+ * A clock error is slewed away over this time, unless that would exceed the
+ * largest rate. For example, an error of 10 ms gives a slew of 40 ppm, which
+ * NTP clients follow without a step.
  */
 #define SPREAD_NS	    (256 * NS_PER_SEC)
 #define SPREAD_REFERENCE_NS (8 * NS_PER_SEC)
@@ -136,8 +137,9 @@ static void add_point(struct wallsteer *steer,
 	    (steer->count > 0 && point.ts_ns <= steer->last.ts_ns))
 		return;
 	/*
-	 * The new point is too close to the second one to show whether the
-	 * clocks jumped between the first two points. So drop the first point.
+	 * With only two points, a jump of the clocks between them looks like a
+	 * rate. A third point reveals that only if it comes late enough after
+	 * the second. This one comes too early, so drop the first point.
 	 */
 	if (steer->count == 2 &&
 	    point.ts_ns - steer->last.ts_ns < span_ns(steer) / 2)
@@ -232,9 +234,10 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 /* --- orders: log commands that correct cluster time --- */
 
 /*
- * Returns a clock correction (order) that keeps the long-term rate of `line`
- * and does not slew. The otherwise unused field slew_ppb encodes `word`, which
- * says whether an administrator has set the date.
+ * Returns an order (a log command that corrects cluster time) that only records
+ * `word`. That value says whether an administrator has set the date. The order
+ * keeps the long-term rate of `line`, and does not slew. So its field slew_ppb
+ * is free to encode `word`.
  */
 static struct filetime_order marking(const struct shiftline *line,
 				     enum filetime_move move,
@@ -334,9 +337,9 @@ static bool has_one_band(const struct shiftline *line)
 }
 
 /*
- * Limits extra_ppb so that rate_ppb plus the result stays in the same band as
- * rate_ppb. A band is the range, 1000 ppm wide, within which the rate may
- * normally change.
+ * The rate of cluster time may normally change only within a range of 1000 ppm,
+ * its band. This function returns extra_ppb, limited so that rate_ppb +
+ * extra_ppb stays in the band of rate_ppb.
  */
 static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 {
@@ -350,9 +353,9 @@ static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 }
 
 /*
- * The input for a decision to slew, valid at the log time ts_ns. `most` is the
- * range of clock offsets that the majority of nodes supports, and `time` has
- * the offset in use.
+ * The facts from which a slew of cluster time is planned, as of the log time
+ * ts_ns. Cluster time is log time plus an offset. `time` has the offset in use,
+ * and `most` is the range of offsets that the clocks of most nodes support.
  */
 struct course {
 	struct interval most;
@@ -387,11 +390,11 @@ static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 /*
  * Returns true if cluster time needs no new correction.
  *
- * A fast slew always misses its aim a little, because its log entry takes time
- * to commit. So the allowed error is larger while much of that slew remains.
- * Once a fast slew has ended, a new correction must replace it in `line`.
- * Earlier releases that follow cluster time cannot read a line with such a
- * rate.
+ * A fast slew needs special care in two ways. First, it always misses its aim a
+ * little, because its log entry takes time to commit. So a larger error is
+ * allowed while much of the slew remains. Second, earlier releases cannot read
+ * a `line` that contains so fast a rate. So once the slew has ended, a new
+ * correction must replace it.
  */
 static bool is_on_course(const struct course *c, int64_t after_ns)
 {
