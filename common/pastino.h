@@ -25,9 +25,9 @@
 #define PASTINO_AT	  (PASTINO_BIT | 3) /* /.raftfs/at */
 
 /*
- * With this value in place of the inode's own number, the result names a
- * symbolic link in /.raftfs/at. That link leads from a time to the earlier tree
- * of that time.
+ * /.raftfs/at has a symbolic link from each time to the earlier tree of that
+ * time. The inode number of such a link has this value in the bits that
+ * normally hold the inode's own number.
  */
 #define PASTINO_LINK 0u
 

@@ -7,8 +7,10 @@
 
 #include <stddef.h>
 
-/* No path has more names than this. The limit ends a walk over parents that are
- * out of date. */
+/*
+ * The most names in a path. Cached links to parent directories may be out of
+ * date and form a cycle. This limit ends a walk along such links.
+ */
 #define PATH_BUILD_DEPTH_MAX 2048u
 
 /*

@@ -16,8 +16,10 @@
 #include "raftd/disk/hardstate.h"
 
 struct dropped {
-	/* The last committed entry that the cluster may have lost; 0 if no loss
-	 * was noted. */
+	/*
+	 * The index of the last entry that was committed on this node, but that
+	 * the cluster may have lost since; 0 if no such loss was noted.
+	 */
 	uint64_t index;
 	uint32_t leader; /* the leader whose log lacked that entry */
 	int64_t wall_ns; /* when the loss was found */
@@ -43,8 +45,10 @@ void dropped_give_up_log(struct hardstate_file *file, struct hardstate state)
  * the log before opening it. */
 bool dropped_has_given_up(const struct hardstate *state);
 
-/* Removes the log and the note of its snapshot. Returns IO on failure
- * (logged). */
+/*
+ * Removes the log, and the file snapshot.meta that describes the newest
+ * snapshot. Returns IO on failure (logged).
+ */
 RFS_MUST_USE enum rfs_err dropped_remove_log(const char *dir);
 
 #endif

@@ -20,10 +20,10 @@
 #define TRANSFER_IN_FLIGHT  16
 
 /*
- * The assumed time per byte that a slow node needs to make or send a snapshot
- * file (10 MB/s). Timeouts grow by this much for each byte. So this node gives
- * up on a peer only after the time that another peer would need for the same
- * work.
+ * The time that a slow node is assumed to need for each byte of a snapshot
+ * file, to make or send it (10 MB/s). The timeouts of a transfer grow by this
+ * much per byte. Giving up on a peer sooner would not help, because another
+ * peer may need as long.
  */
 #define TRANSFER_NS_PER_BYTE 100
 
@@ -118,8 +118,10 @@ struct transfer {
 	void *ctx;
 	ev_timer tick;
 	uint64_t commit_index;
-	/* The entry that storaged needs and the log lacks; 0 if there is
-	 * none. */
+	/*
+	 * The index of a log entry that storaged needs, but that the log no
+	 * longer has; 0 if there is none.
+	 */
 	uint64_t behind_index;
 	/*
 	 * The index of the log's first entry. A snapshot for storaged must

@@ -140,10 +140,10 @@ void channel_group_wake(struct channel *channel, struct channel_group *group);
 void channel_group_cancel(struct channel *channel, struct channel_group *group);
 
 /*
- * Declares that the program buffers changes that it has not sent yet. A node
- * that is about to stop then waits for channel_flushed(), for a limited time.
- * on_node_stops() announces such a stop. The thread that does the channel's I/O
- * calls it, under the channel's lock.
+ * Declares that the program buffers changes before it sends them. A node that
+ * is about to stop then waits a limited time for channel_flushed(). When the
+ * node announces its stop, on_node_stops() is called. That call comes from the
+ * thread that does the channel's I/O, with the channel's lock held.
  */
 void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),
 		     void *ctx);

@@ -38,10 +38,10 @@ void snapshot_list_free(struct snapshot_list *list);
 
 #define SNAPSHOT_DEFAULT_WINDOW_NS (INT64_C(24) * 3600 * 1000000000)
 /*
- * The default interval between two earlier states of the tree that the cluster
- * keeps. A mount with -o fast sends a change up to 200 ms late. With this
- * interval, a file that has existed for a second still appears in at least one
- * kept state.
+ * By default, the cluster keeps one earlier state of the tree per this
+ * interval. The value ensures that a file which has existed for a second
+ * appears in at least one kept state. That holds even with -o fast, where a
+ * mount sends a change up to 200 ms late.
  */
 #define SNAPSHOT_DEFAULT_STEP_NS INT64_C(500000000)
 

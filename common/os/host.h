@@ -15,7 +15,10 @@ bool host_is_numeric(const char *text);
  * names. */
 bool host_is_loopback(const char *address);
 
-/* The text is an address of fe80::/10, without a zone. */
+/*
+ * Returns true if the text is a link-local IPv6 address (fe80::/10) without a
+ * zone, such as "%eth0".
+ */
 bool host_needs_zone(const char *text);
 
 /* Returns true if listeners at these two hosts of this machine may conflict:

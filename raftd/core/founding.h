@@ -42,11 +42,17 @@
 struct founding_answer {
 	bool heard;
 	enum raft_founding_phase phase;
-	/* The random number that names the cluster, as that founder has stored
-	 * or proposes it. */
+	/*
+	 * The random number that identifies the cluster, according to the
+	 * founder that has answered. That founder has either stored the number
+	 * or proposes it.
+	 */
 	uint64_t lineage;
-	/* The number of the last question that this founder asked us; 0 if it
-	 * asked none. */
+	/*
+	 * Founders ask each other for their phase, and number these questions.
+	 * This is the number of the last question from this founder; 0 if it
+	 * asked none.
+	 */
 	uint64_t its_round;
 };
 

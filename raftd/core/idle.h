@@ -33,8 +33,8 @@ struct idle {
 	/* Used by the leader. */
 	enum idle_phase phase;
 	/*
-	 * The number of the leader's request for answers (round) with which it
-	 * announced that its next heartbeat comes late.
+	 * The leader numbers its rounds of heartbeats. This is the round in
+	 * which it announced that its next heartbeat will come late.
 	 */
 	uint64_t round;
 	int64_t until_raw_ns;

@@ -1,4 +1,6 @@
-/* From the echoes of probes to the loss, MTU and rate of one link. */
+/*
+ * Computes the loss rate, MTU and speed of one link from the echoes of probes.
+ */
 #include "raftd/core/link_gauge.h"
 
 #include <string.h>
@@ -42,8 +44,11 @@
 /* The rate is measured by this many gaps between the last probes of a burst. A
  * traffic shaper lets the first probes pass at full speed. */
 #define GAPS 7u
-/* The gap between two probes of a burst at 165 Mbit/s. Smaller gaps may be
- * caused by the hosts, not by the link. */
+/*
+ * The gap between the arrivals of two back-to-back probes on a link of 165
+ * Mbit/s. A smaller gap may show the speed of the hosts, and not that of the
+ * link.
+ */
 #define NARROW_GAP_NS (60 * NS_PER_US)
 /*
  * 20 Mbit/s. If a link is slower, a doubtful measurement is repeated at once,
@@ -298,10 +303,11 @@ static bool judge_train(struct link_gauge *gauge, int64_t unqueued_ns,
 
 	gauge->doubt_can_wait = ample && rest_agrees && !rate_agrees;
 	/*
-	 * If other traffic fills the link's queue, a short burst of probes
-	 * (train) is enough. Long bursts serve to use up a traffic shaper's
-	 * allowance, and to count losses. The other traffic has used up the
-	 * allowance already, and losses behind a queue are not counted.
+	 * A long burst of probes (a train) has two purposes: it uses up a
+	 * traffic shaper's allowance, and it shows losses. Neither applies
+	 * while other traffic fills the link's queue. That traffic has used up
+	 * the allowance already, and losses behind a queue are not counted. So
+	 * a short burst is enough then.
 	 */
 	if (ample && found.narrow && unqueued_ns == 0)
 		gauge->train_length = TRAIN_FIRST;

@@ -73,9 +73,11 @@ struct link_gauge {
 
 	/* The round trip without any queue; 0 if it is not known. */
 	int64_t base_rtt_ns;
-	/* True if the last round disagreed with the reading only about the
-	 * rate, and both rates are high enough. The round is then not repeated
-	 * at once. */
+	/*
+	 * True if the last round of probes has measured a different rate than
+	 * `reading` has, but both rates are high and all else agrees. The
+	 * measurement is then not repeated at once.
+	 */
 	bool doubt_can_wait;
 	uint32_t train_length;
 	uint32_t train_count;
@@ -83,10 +85,10 @@ struct link_gauge {
 		uint32_t echo_count, hole_count;
 	} trains[LINK_GAUGE_TRAINS];
 	/*
-	 * Each of these counts consecutive rounds of probes. In order, they
-	 * count rounds in which no probe was echoed, the result disagreed with
-	 * `reading`, the large probe was lost, and a different rate was
-	 * measured.
+	 * Each field counts consecutive rounds of probes: silent_rounds those
+	 * without any echo, and unsettled_rounds those that disagreed with
+	 * `reading`. large_lost_rounds counts those that lost the large probe,
+	 * and other_rate_rounds those that measured a different rate.
 	 */
 	uint32_t silent_rounds, unsettled_rounds;
 	uint32_t large_lost_rounds, other_rate_rounds;

@@ -31,10 +31,14 @@ struct log_block {
 	uint8_t *data;
 };
 
-/* Allocates all payload blocks; returns false if memory is short. A new block
- * is begun only for a payload that does not fit into the last one. So any two
- * neighbouring blocks, except the oldest, together hold more than block_bytes.
- * Twice the capacity is therefore enough. */
+/*
+ * Allocates all payload blocks; returns false if memory is short.
+ *
+ * The blocks together get twice the log's capacity. That is enough, because the
+ * blocks in use are more than half full on average, apart from the oldest. A
+ * new block is begun only for a payload that does not fit into the last one. So
+ * two neighbouring blocks together hold more than block_bytes.
+ */
 static bool log_make_blocks(struct log *log)
 {
 	const uint64_t count = 2 * howmany(log->capacity_bytes, log->block_bytes);

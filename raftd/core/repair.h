@@ -37,8 +37,9 @@ bool repair_allows_vote(const struct raft *raft, uint64_t last_index,
 			uint64_t last_term);
 
 /*
- * Call it after every event. Ends the repair when the durable log has reached
- * the floor, its last entry before the loss.
+ * Call it after every event. After the disk has lost entries, it ends the
+ * repair once the durable log again reaches the entry that was its last before
+ * the loss.
  */
 void repair_advance(struct raft *raft);
 

@@ -1,5 +1,8 @@
-/* Opens a leader's timeline and makes stamps on it. Also encodes the hand-over
- * record, which converts times between two timelines. */
+/*
+ * Starts the time scale (timeline) of a new leader, and makes the timestamps of
+ * its log entries. Also encodes the hand-over record, which converts times
+ * between the time scales of two leaders.
+ */
 #include "raftd/core/timestamp.h"
 
 #include "common/bytes.h"

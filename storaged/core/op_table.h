@@ -98,8 +98,9 @@ struct op_row {
 	enum op_class op_class;
 	uint8_t since; /* the format version that brought the op */
 	/*
-	 * Later format versions that added a feature to the op.
-	 * command_version() chooses the version for a given command.
+	 * The format versions, after the op's first one, that have added a
+	 * feature to the op. command_version() chooses the version for a given
+	 * command.
 	 */
 	uint8_t later[OP_LATER_MAX];
 	uint32_t traits;   /* enum op_trait */
@@ -118,7 +119,9 @@ bool op_has(enum command_op op, enum op_trait trait);
  * no such op. */
 uint8_t op_since(enum command_op op);
 
-/* True if an image of this op may have this format version. */
+/*
+ * Returns true if an encoded command with this op may have this format version.
+ */
 bool op_has_version(enum command_op op, uint8_t version);
 
 /*
@@ -131,15 +134,23 @@ struct hold_form {
 	const char *name;
 	uint8_t version; /* the format version of the image */
 	uint32_t traits; /* enum hold_trait */
-	uint32_t fields; /* F_..., in addition to those in the row of HOLD */
+	/*
+	 * the F_ bits of the fields that this encoding has in addition to the
+	 * usual fields of COMMAND_HOLD
+	 */
+	uint32_t fields;
 };
 
-/* Returns the form in which the command is stored. Returns NULL if the command
- * is not a HOLD, or if no form has its traits. */
+/*
+ * Returns the encoding to use for a COMMAND_HOLD. Returns NULL for any other
+ * command, or if no encoding has the command's hold_traits.
+ */
 const struct hold_form *op_hold_form(const struct command *command);
 
-/* Returns the form of an image with this op number and format version, or NULL
- * if that image is not a HOLD. */
+/*
+ * Returns the encoding of COMMAND_HOLD that has this op number and format
+ * version. Returns NULL if there is no such encoding.
+ */
 const struct hold_form *op_stored_hold_form(uint8_t number, uint8_t version);
 
 #endif

@@ -71,9 +71,10 @@ bool streams_write(struct stream *stream, uint32_t bytes,
 uint32_t streams_count(struct streams *streams, int64_t now_ns);
 
 /*
- * Counts the connection as a fast reader (stream) if this node has fewer than
- * `below` of them; otherwise returns false. So if two clients want to move to
- * the same lightly loaded node, only one succeeds.
+ * Call it when a client wants to move to this node. If the node has fewer than
+ * `below` fast readers (streams), adds the connection to them and returns true.
+ * So if two clients want to move to the same lightly loaded node, only one
+ * succeeds.
  */
 bool streams_claim(struct streams *streams, struct stream *stream,
 		   uint32_t below, int64_t now_ns);

@@ -33,12 +33,15 @@ struct deltas *deltas_new(struct snapshots *snapshots);
 void deltas_free(struct deltas *deltas); /* may be NULL */
 
 /*
- * Finds the last full copy of the state (the base), the last checkpoint, and
- * the position in the change files that matches the database `env`. Earlier
- * releases wrote no change files. For a database from such a release, this call
- * computes its difference from the base, and writes that as the first changes.
- * Call it whenever the database or the files were replaced. Blocks. Errors: IO,
- * NOSPC, NOMEM (logged); CORRUPT if the state is damaged.
+ * Call it whenever the database `env` or the checkpoint files were replaced. It
+ * finds the last full copy of the state (the base) and the last checkpoint. It
+ * also finds the position in the change files that matches `env`.
+ *
+ * Earlier releases wrote no change files. For a database from such a release,
+ * the call writes the difference between base and database as the first
+ * changes.
+ *
+ * Blocks. Errors: IO, NOSPC, NOMEM (logged); CORRUPT if the state is damaged.
  */
 RFS_MUST_USE enum rfs_err deltas_follow(struct deltas *deltas,
 					struct lmdbkv *env);

@@ -16,11 +16,13 @@
  */
 struct packnote {
 	/*
-	 * The node has every chunk that it needs, except perhaps those with an
-	 * id in `unproven`. Which chunks it needs depends on the object store's
-	 * mode and on the node's role. So `unproven` is valid only while both
-	 * stay the same. store_mode_index records them: it has the log index at
-	 * which the mode was set, and the role in its upper two bits.
+	 * The ids of the chunks that this node may lack. The node has all other
+	 * chunks that it needs.
+	 *
+	 * Which chunks it needs depends on the object store's mode and on the
+	 * node's role. So `unproven` is valid only while both match
+	 * store_mode_index. That field has the log index at which the mode was
+	 * set, and the role in its upper two bits.
 	 */
 	struct id_spans unproven;
 	uint64_t store_mode_index;

@@ -44,9 +44,10 @@ struct packsync_mark {
 };
 
 /*
- * Reads the mark: the file "synced", which says how far the packs are durable.
- * Returns false, with *mark all zero, if the file is absent, or is damaged and
- * from an earlier release.
+ * Reads into *mark the file "synced", which says how far the packs are durable.
+ * Returns false, with *mark all zero, if the file is absent. A damaged file in
+ * an earlier release's format counts as absent. Any other damaged file sets
+ * mark->is_damaged.
  */
 RFS_MUST_USE bool packsync_load(int dir_fd, struct packsync_mark *mark);
 

@@ -33,8 +33,9 @@ struct join_case {
 	 */
 	bool has_role;
 	/*
-	 * True if the host runs no node that has a connection to a member of
-	 * the cluster.
+	 * False only if the joining host runs a raftd that is connected to a
+	 * member of the cluster. If true, the host may be a clone of a node's
+	 * machine.
 	 */
 	bool is_detached;
 	/*

@@ -24,8 +24,8 @@ struct object_gc {
 	uint64_t scanned_generation;
 	/*
 	 * True while the catalog of objects is being emptied after `raftfs
-	 * objects off`. The last scan then also deletes the object that
-	 * identifies this cluster's folder (generation) in the bucket.
+	 * objects off`. When that is done, one more object is deleted: the one
+	 * that identifies this cluster's folder in the bucket.
 	 */
 	bool ends_own;
 	struct submit_once emptying;

@@ -49,7 +49,11 @@ struct upload_job {
 	uint32_t compared_bytes;
 	uint32_t next_piece;
 	uint32_t loaded_count;
-	bool is_reading; /* true while the loop that starts reads is running */
+	/*
+	 * True while read_more() is starting reads. A read that ends at once
+	 * must then not call read_more() again.
+	 */
+	bool is_reading;
 	struct upload_job_read {
 		struct upload_job *job;
 		struct upload_batch_piece *piece; /* NULL if the slot is free */

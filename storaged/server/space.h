@@ -52,10 +52,10 @@ uint64_t space_chunk_disk_bytes(const struct space_deps *deps);
 bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 
 /*
- * Returns the bytes on `disk` that only past states of the tree need. It counts
- * them only under the "default window", the history that a cluster keeps until
- * the administrator chooses a period. Small chunks that came in log entries are
- * counted on the first disk of data_dir.
+ * Returns the bytes on `disk` that only past states of the tree need. Only the
+ * history that a cluster keeps by default counts; the history for a period that
+ * an administrator has chosen does not. Small chunks that came in log entries
+ * are counted on the first disk of data_dir.
  */
 uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
 			    const struct disks_entry *disk);

@@ -28,8 +28,9 @@ struct wallclocks_deps {
 	struct cluster *cluster;
 	struct submit *submit;
 	/*
-	 * points to the shared page that tells timesyncd the offset of file
-	 * time; *shift may be NULL
+	 * Points to the caller's pointer to a shared-memory page; that pointer
+	 * may be NULL. The page tells timesyncd the offset from the cluster's
+	 * internal time to the time that users see.
 	 */
 	struct shiftpage *const *shift;
 	const bool *restoring;
@@ -72,9 +73,10 @@ RFS_MUST_USE enum rfs_err wallclocks_set_date(struct wallclocks *clocks,
 					      submit_done *done, void *ctx);
 
 /*
- * Fills into *status this node's wall-clock reading, which is its vote on the
- * date. The leader also fills in the state of file time, the time that users
- * see. The vote is valid until the next call.
+ * Writes this node's wall-clock reading into *status. The leader compares these
+ * readings to steer file time, the time that users see. On the leader, the call
+ * also writes the state of file time. The reading in *status is valid until the
+ * next call.
  */
 void wallclocks_report(struct wallclocks *clocks,
 		       const struct query_state *state,

@@ -33,8 +33,10 @@ struct disk {
 	 */
 	bool snapshot_knows;
 	struct factlog log;	 /* the durable log */
-	/* What a start would read from the page cache. Used while raftd is
-	 * down. */
+	/*
+	 * The log that raftd would read from the page cache at its next start.
+	 * Used only while raftd is down.
+	 */
 	struct factlog cached;
 	/*
 	 * The machine's boot number when `cached` was made. After a reboot,

@@ -14,10 +14,10 @@
 #define CONFIRMING_ANSWERS 3
 
 /*
- * Returns how far a clock's rate may differ from its measured mean, in ppb. If
- * Raft's leases use this clock, the result is always rho_ppb, the full limit of
- * the option max_rate_ppm. raftd reads that clock's error bound, and its safety
- * must not depend on a smaller limit.
+ * Returns how far a clock's rate may differ from its measured mean, in ppb.
+ * raftd's leases may rely on this clock's error bound, and their safety must
+ * not depend on a measurement. For such a clock the result is always rho_ppb,
+ * the limit that the option max_rate_ppm sets.
  */
 static int64_t growth_ppb(const struct timesync *t)
 {
@@ -113,9 +113,9 @@ static struct rate_range rate_by_node(const struct timesync *t,
 
 /*
  * Sets *range to the rates on which most external references (such as NTP
- * servers) agree. Returns false if there is no majority. A reference may slew
- * its clock within its stated error. So the range covers two cases: the
- * reference's rate is right, or our oscillator's rate is.
+ * servers) agree. Returns false if there is no majority. A reference may be
+ * slewing its clock, so its rate may be wrong. Therefore the range is widened
+ * to include all rates that are within rho_ppb of our own oscillator.
  */
 static bool ask_references(struct timesync *t, int64_t raw_ns,
 			   struct rate_range *range)

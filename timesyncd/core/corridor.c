@@ -61,14 +61,18 @@
 #define NARROW_COST   20.0
 #define NARROW_QUEUES 0.4
 /*
- * The likely error of the shortest of CORRIDOR_TRIPS round trips, in units of
- * the mean queueing delay.
+ * The likely error of the estimated round trip without queueing. That estimate
+ * is based on the shortest of CORRIDOR_TRIPS round trips. The unit is the mean
+ * queueing delay.
  */
 #define TRIP_SIGMA_QUEUES 0.1
 /* The shortest round trip is trusted only after this many round trips. */
 #define TRIPS_ENOUGH	  16
-/* A drift whose sigma is below DRIFT_KNOWN_PPB becomes the prior of the next
- * fit, with a spread of PRIOR_SIGMAS sigmas. */
+/*
+ * A drift estimate counts as known if its sigma is at most DRIFT_KNOWN_PPB. The
+ * next fit then takes it as its Bayesian prior. The prior's spread is
+ * PRIOR_SIGMAS times that sigma, and at least DRIFT_KNOWN_PPB.
+ */
 #define DRIFT_KNOWN_PPB 1000.0
 #define PRIOR_SIGMAS	10.0
 /*
@@ -112,19 +116,23 @@ void corridor_init(struct corridor *corridor, double prior_drift_ppb,
 /* -- points as the fit sees them ------------------------------------------- */
 
 /*
- * The measurements (points) of one packet direction, prepared for the fit. A
- * "wall" is the line through the fastest of them. For the lower wall the sign
- * is inverted, so that more queueing always gives a larger y.
+ * The measurements of one packet direction, prepared as points (x, y) for the
+ * fit.
  *
- * x is in seconds from the newest point, so it is at most 0. y is the offset in
- * ns from the fit's base, plus loose_ns, an allowance for how far the clock may
- * have wandered since.
+ * x is the time in seconds after the newest point, so it is at most 0. y is the
+ * measured limit of the clock offset, in ns, relative to base_ns. For lower
+ * limits the sign is inverted, so that more queueing always gives a larger y. y
+ * also includes loose_ns, which allows for the clock's wander since the
+ * measurement.
  */
 struct side {
 	double x[CORRIDOR_POINTS], y[CORRIDOR_POINTS];
 	double loose_ns[CORRIDOR_POINTS], weight[CORRIDOR_POINTS];
 	uint32_t count;
-	/* The sign of y: 1 for the upper wall, -1 for the lower one. */
+	/*
+	 * The factor that was applied to the measurements to get y: 1 for upper
+	 * limits of the offset, -1 for lower limits.
+	 */
 	double turn;
 	double queue_ns;
 };
@@ -163,9 +171,9 @@ static void fill_side(struct side *side, const struct corridor_wall *wall,
 }
 
 /*
- * Returns the value at x = 0 of the "wall": the line with this drift that
- * touches the side's points from below. That is the least y - slope * x. For
- * the lower side the sign is inverted, as in its points.
+ * Takes the line with this drift that touches the side's points from below, and
+ * returns its y at x = 0. For the lower side, the result has an inverted sign,
+ * as that side's points do.
  */
 static double hull(const struct side *side, double drift_ppb)
 {
@@ -178,8 +186,9 @@ static double hull(const struct side *side, double drift_ppb)
 }
 
 /*
- * Returns the weighted sum of the points' distances from the line with this
- * drift and the value wall_ns at x = 0. The unit is the mean queueing delay.
+ * Returns the weighted sum of the points' heights above a line. The line has
+ * this drift, and its y at x = 0 is wall_ns. The unit of the result is the mean
+ * queueing delay.
  */
 static double strain(const struct side *side, double drift_ppb, double wall_ns)
 {
@@ -193,8 +202,10 @@ static double strain(const struct side *side, double drift_ppb, double wall_ns)
 }
 
 /*
- * For one drift: the values at x = 0, in ns, of the lines that touch the upper
- * and the lower points. `bottom` has its sign inverted.
+ * The positions of two parallel lines, as their offsets in ns at the time of
+ * the newest measurement. The line `top` touches the measured upper limits of
+ * the offset. The line `bottom` touches the lower limits, and has its sign
+ * inverted.
  */
 struct walls {
 	double top, bottom;
@@ -324,11 +335,11 @@ static void gather(struct moments *sum, const struct walls *walls, double f,
 }
 
 /*
- * Returns the effective number of measurements that decide the line fitted to
- * one packet direction. An old measurement counts only while loose_ns, the
- * clock's possible wander since then, is below the line's error. The line's
- * error is in turn the mean queueing delay divided by the result, so the
- * function iterates.
+ * Returns how many measurements of one packet direction effectively decide its
+ * fitted line. An old measurement counts little if the clock may since have
+ * wandered (loose_ns) by more than the line's error. That error is the mean
+ * queueing delay divided by the result. Error and result depend on each other,
+ * so the function iterates.
  */
 static double holders(const struct side *side)
 {
@@ -403,10 +414,12 @@ static void average(struct corridor *corridor, const struct sides *sides,
 }
 
 /*
- * Returns the mean queueing delay of one direction: the mean distance of its
- * points from the line through the fastest ones. Old points have little weight,
- * because the clock has wandered since. A distance is cut to BURST_QUEUES times
- * guess_ns, and guess_ns itself counts as two points.
+ * Returns the mean queueing delay of one packet direction. A measurement's
+ * delay is its distance from the line through the fastest measurements. Old
+ * measurements have little weight, because the clock has wandered since.
+ *
+ * guess_ns is a first guess of the result, and has the weight of two
+ * measurements. No delay counts as more than BURST_QUEUES times guess_ns.
  */
 static double mean_excess_ns(const struct side *side, double drift_ppb,
 			     double guess_ns)
@@ -472,13 +485,18 @@ static void learn_trips(struct corridor *corridor)
 	double guess_ns =
 		larger(QUEUE_FIRST_NS, QUEUE_OF_DELAY * (double)least_ns);
 
-	/* The guess has the weight of QUEUE_GUESS_TRIPS round trips. */
+	/*
+	 * Average the measured queueing delay with guess_ns. The guess counts
+	 * as much as QUEUE_GUESS_TRIPS measured round trips.
+	 */
 	queue_ns = larger((queue_ns * count + guess_ns * QUEUE_GUESS_TRIPS) /
 				  (count + QUEUE_GUESS_TRIPS),
 			  QUEUE_LEAST_NS);
 	/*
-	 * Even the shortest of n round trips contains about sqrt(1.6 / n) mean
-	 * queueing delays. Subtract them.
+	 * Even the shortest round trip has spent some time in queues, so
+	 * subtract that time. With an exponential delay in each direction, the
+	 * shortest of n round trips is expected to wait queue_ns * sqrt(pi / 2
+	 * / n). The constant 1.6 approximates pi / 2.
 	 */
 	corridor->queue_ns = queue_ns;
 	corridor->least_trip_ns =
@@ -504,8 +522,11 @@ static void learn_queues(struct corridor *corridor, const struct sides *sides)
 		larger(QUEUE_LEAST_NS, 2 * queue_ns * bottom / (top + bottom));
 }
 
-/* A drift that was measured well becomes the prior of the next fit. The prior
- * is wide, so that the same points do not count twice. */
+/*
+ * If the drift was measured well, makes it the Bayesian prior of the next fit.
+ * That fit uses mostly the same measurements again. So the prior gets a wide
+ * spread, or those measurements would count twice.
+ */
 static void learn_prior(struct corridor *corridor)
 {
 	if (corridor->drift_sigma_ppb > DRIFT_KNOWN_PPB)

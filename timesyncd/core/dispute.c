@@ -58,10 +58,10 @@ static void open_dispute(struct timesync *t, const struct peer *source,
 }
 
 /*
- * Returns true if this peer, which contradicts our error bound, may open a
- * dispute, in which all sources are asked again. On a node, the leader cannot
- * open one. A contradiction by the leader ends the state SYNCED anyway
- * (select.h).
+ * Call it for a peer that contradicts our error bound. Returns true if that may
+ * open a dispute, in which all sources are asked again. On a node, a
+ * contradiction by the leader opens no dispute, because it ends the state
+ * SYNCED anyway (select.h).
  */
 static bool may_open(const struct timesync *t, const struct peer *peer,
 		     int64_t raw_ns)
@@ -136,9 +136,10 @@ bool dispute_defers(const struct timesync *t, uint32_t index)
 }
 
 /*
- * Returns true if new answers confirm our error bound against the source that
- * contradicted it. If that source is an external reference, only other
- * references count. Nodes may have been paused together with us.
+ * One source has contradicted our error bound, and all sources were asked
+ * again. Returns true if their answers show that this source is wrong. If it is
+ * an external reference, only other references count, because the nodes may
+ * have been paused together with us.
  */
 static bool is_refuted(const struct timesync *t, int64_t raw_ns)
 {

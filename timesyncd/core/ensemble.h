@@ -74,8 +74,9 @@ struct ensemble_member {
 	 * ENSEMBLE_POINTS_LEAST points. */
 	double jitter_ns; /* The mean time in queues in one direction. */
 	/*
-	 * The round trip of the shortest network route. Only the current route
-	 * counts, and routes that several exchanges in a row have taken.
+	 * The usual round trip of the shortest network route to this server. An
+	 * earlier route is considered only if several exchanges in a row have
+	 * taken it.
 	 */
 	int64_t shortest_ns;
 	/* True if the following fields, the result of the fit, are valid. */

@@ -43,8 +43,8 @@
 #define FOLLOWER_ABOVE_MAX	16
 #define FOLLOWER_NODE_TIER	1u
 /*
- * A source whose tier (hops from the nodes, plus one) reaches this is not
- * followed.
+ * A source's tier is 1 for a node, and one more for each host that has passed
+ * the time on. A source is not followed if its tier is this high.
  */
 #define FOLLOWER_TIER_MAX	8u
 
@@ -73,19 +73,23 @@ struct follower_offer {
 	uint32_t above_count;
 	/*
 	 * The id of the node whose raw clock defines the cluster's internal
-	 * time, even if `epoch` stands for UTC.
+	 * time. It is also set if the sender serves UTC and not the internal
+	 * time.
 	 */
 	uint32_t line_carrier;
 };
 
 /* How good a host is as a time source, from worst to best. */
 enum follower_grade {
-	/* It does not answer, would form a loop, or gave a wrong time. */
+	/*
+	 * The host does not answer, has given a wrong time, or gets its time
+	 * from us.
+	 */
 	FOLLOWER_USELESS,
 	FOLLOWER_WAITING, /* answers, but has no usable time */
 	/*
-	 * It has a usable time, but has lost its own source or uses an older
-	 * epoch than we do.
+	 * The host has a usable time. But it has lost its own source, or it
+	 * follows an older epoch of the cluster's clock than we do.
 	 */
 	FOLLOWER_STALE,
 	FOLLOWER_HOLDOVER,
@@ -108,8 +112,11 @@ struct follower_candidate {
 	uint32_t heard;
 	uint32_t missed; /* The number of unanswered requests in a row. */
 	int64_t rtt_ns;
-	/* A random amount that is added to its distance, so that equal
-	 * candidates share the load. */
+	/*
+	 * A random amount that is added to this candidate's network delay when
+	 * sources are chosen. It spreads the followers over equally good
+	 * candidates.
+	 */
 	int64_t lot_ns;
 	int64_t probe_ns, probe_gap_ns;
 	/*
@@ -152,8 +159,8 @@ struct follower {
 	 */
 	int64_t behind_since_ns;
 	/*
-	 * True if sources of the less preferred kind are asked too, because
-	 * none of the preferred kind works.
+	 * A follower prefers either nodes or relays as its sources. True if it
+	 * now also asks the other kind, because no preferred source works.
 	 */
 	bool second_kind;
 };

@@ -11,10 +11,10 @@
  * agreed with it. A planned change of leader takes less time. */
 #define CONFIRMED_NS NS_PER_SEC
 /*
- * If the time jumps by more than this at a change of leader (a new epoch),
- * readers are told of a disruption. A smaller jump is covered by widening the
- * error interval. For a large jump that would stall programs that wait until
- * the interval has passed.
+ * The time may jump when the leader changes. A jump up to this size is hidden
+ * by widening the error interval. A larger jump is reported to readers as a
+ * disruption instead. The reason is that some programs wait until the interval
+ * has passed, and a wide interval would stall them.
  */
 #define JUMP_NS NS_PER_SEC
 
@@ -84,9 +84,12 @@ static void drop_ended(struct ordering *o, int64_t raw_ns)
 	o->earlier_count = kept;
 }
 
-/* Moves o->newest, the last clock of an epoch that has ended, to o->earlier. If
- * the new epoch's clock `next` is far from that clock, counts a jump and
- * forgets all earlier epochs instead. `next` must have a bound. */
+/*
+ * Call it when a new leader's clock, `next`, replaces o->newest. `next` must
+ * have an error bound. Normally the old clock is kept in o->earlier. If the two
+ * clocks are far apart, the function instead counts a jump, and forgets the
+ * clocks of all earlier leaders.
+ */
 static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 			  int64_t raw_ns)
 {
@@ -112,9 +115,10 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 }
 
 /*
- * Sets o->shown while the clock `timeline` has no error bound. After a change
- * of leader (a new epoch), the new time may just not be measured yet. The
- * previous leader's last clock then stays in use until it expires.
+ * Chooses the clock that readers get (o->shown) while `timeline`, the cluster's
+ * internal clock, has no error bound. Just after a change of leader, the new
+ * leader's time may not be measured yet. Readers then keep the previous
+ * leader's clock until it expires.
  */
 static void show_without_bound(struct ordering *o,
 			       const struct timesync_clock *timeline,

@@ -6,9 +6,12 @@
 
 #include "timesyncd/core/refclock.h"
 
-/* Returns the rate at which the error bound is assumed to grow between polls.
- * If our raw clock jumps again and again, the result is rho, the limit for
- * ordinary clocks. Faster polling would not reveal the rate of such a clock. */
+/*
+ * Returns the rate at which the error bound is assumed to grow between polls.
+ * Normally that is the published clock's growth_ppb. If our raw clock keeps
+ * jumping, faster polling would not reveal its rate. The result is then
+ * rho_ppb, the largest rate error of an ordinary clock.
+ */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->clock.growth_ppb == 0 ||
@@ -28,9 +31,12 @@ static int64_t wanted_ns(const struct timesync *t)
 		       : config->target_bound_ns;
 }
 
-/* Returns true if target_bound needs polls more often than every
- * PACE_WITNESS_NS. Uses the shortest of the recent round trips, so that a brief
- * queue does not change the result. */
+/*
+ * Returns true if the configured target for the error bound is so tight that
+ * `guide` must be polled more often than every PACE_WITNESS_NS. Uses the
+ * shortest of the recent round trips, so that a brief queue does not change the
+ * result.
+ */
 static bool is_tight(const struct timesync *t, const struct peer *guide)
 {
 	return schedule_fast_ns(guard_path_floor_ns(&guide->path) / 2,
@@ -51,10 +57,12 @@ static int64_t fast_interval_ns(const struct timesync *t)
 				growth_ppb(t), wanted_ns(t));
 }
 
-/* Shortens the polling interval for a relay, a node from which this node takes
- * UTC. A relay's own bound may be wide, but its time changes after each answer
- * of its references. So the interval depends only on the round trip to the
- * relay, and not on the relay's bound. */
+/*
+ * If this node takes UTC from another node (a relay), this shortens the
+ * interval at which the relay is polled. The relay's time changes whenever one
+ * of its references answers, even if its error bound is wide. So the interval
+ * ignores that bound, and depends on the round trip to the relay.
+ */
 static void pace_relay(struct timesync *t, struct peer *relay)
 {
 	t->steady_ns =
@@ -112,9 +120,11 @@ int64_t pace_interval_ns(const struct timesync *t, const struct peer *peer)
 		return MIN(PACE_REFCLOCK_NS, t->config.sync_interval_ns);
 	if (t->config.peer_poll_ns[peer - t->peers] > 0)
 		return t->config.peer_poll_ns[peer - t->peers];
-	/* An external reference's interval depends on that reference's own
-	 * error. So a distant main source with a wide bound does not slow down
-	 * the requests to a near reference. */
+	/*
+	 * Each external reference is polled at an interval that fits its own
+	 * error. So a near reference is still polled often if the main source
+	 * is distant and has a wide error bound.
+	 */
 	if (t->config.peer_gap_ns[peer - t->peers] > 0 && peer->claim.valid)
 		return schedule_steady_ns(
 			witness->delay_ns / 2 + witness->dispersion_ns,

@@ -62,9 +62,11 @@ static bool is_in_range(const struct peer *peer, int64_t raw_ns)
 	       clock->growth_ppb < PPB;
 }
 
-/* Returns the interval for the offset of the peer's published clock at T4. T4
- * is at most elapsed_ns after T3. In that time the offset changes by the
- * clock's drift, and the bound grows. */
+/*
+ * Returns an interval for the offset that the peer's published clock has when
+ * its answer arrives here. The answer left at t3_ns, and travelled for at most
+ * elapsed_ns. Meanwhile the offset has drifted, and its error bound has grown.
+ */
 static struct interval clock_at_t4(const struct timesync_clock *clock,
 				   int64_t t3_ns, int64_t elapsed_ns)
 {
@@ -152,14 +154,16 @@ static void note_tcp(struct peer *peer,
 				   0;
 }
 
-/* Returns true if an exchange that is no slower than usual may move the
- * estimate of the peer's clock.
+/*
+ * Returns true if this exchange may update the estimate of the peer's clock.
+ * The caller has checked that the exchange is no slower than usual.
  *
- * If the exchange is far slower than TCP, somebody may be delaying time
- * packets; doubt_ns is the error that this could cause. Such an exchange is not
- * used while the estimate from earlier exchanges has a smaller sigma than
- * doubt_ns. The estimate restarts at each change between normal and delayed
- * exchanges, because a fit through both kinds would show the delay as a drift.
+ * If the exchange is far slower than TCP, an attacker may be delaying time
+ * packets. That could cause an error of doubt_ns. Such an exchange is not used
+ * while the existing estimate has a smaller sigma than doubt_ns.
+ *
+ * The estimate restarts whenever the delaying begins or ends. A fit through
+ * both normal and delayed exchanges would mistake the delay for a drift.
  */
 static bool trusts_path(struct peer *peer, int64_t delay_ns, int64_t raw_ns)
 {
@@ -342,8 +346,10 @@ enum peer_verdict peer_take_served(struct peer *peer,
 
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch, int64_t raw_ns)
 {
-	/* Check the age of the last answer too. A peer beyond the limit
-	 * max_peers is not asked, so it never counts as unreachable. */
+	/*
+	 * Also require a recent answer. We ask at most max_peers peers, and a
+	 * peer that we no longer ask never becomes unreachable.
+	 */
 	return peer->claim.valid && peer->claim.epoch == epoch &&
 	       schedule_is_reachable(&peer->schedule) &&
 	       raw_ns - peer->heard_ns <= peer->schedule.patience_ns;

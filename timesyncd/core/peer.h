@@ -70,8 +70,7 @@ struct peer {
 	/* Our raw time at which an exchange last contradicted the earlier ones;
 	 * 0 if none has. */
 	int64_t contradicted_ns;
-	/* How often the peer's clock has jumped or restarted, as seen from
-	 * here. */
+	/* Tracks how often we have seen the peer's clock jump or restart. */
 	struct relapse relapse;
 	struct patterns patterns;
 	/* The peer is among those that are asked at present (asking.h). */
@@ -82,8 +81,10 @@ struct peer {
 	 */
 	int64_t asked_us_ns;
 	bool truechimer;
-	/* Our raw time at which this reference was last outvoted; 0 while it
-	 * counts. */
+	/*
+	 * If the peer is an external time reference: our raw time at which the
+	 * other sources last outvoted it. 0 while it is not outvoted.
+	 */
 	int64_t outvoted_ns;
 	/* Static text that says why the peer's time is not used. */
 	const char *why;
@@ -100,20 +101,31 @@ struct peer {
 	 * estimate. */
 	uint64_t withheld;
 	int64_t delay_ns;   /* round trip of the last answer */
-	/* The bits server_hears of the last answer. They include whether the
-	 * peer's wall clock agrees with the cluster's date (standing.h). */
+	/*
+	 * A copy of the field server_hears in the peer's last answer. Among
+	 * other things, its bits say whether the peer's wall clock agrees with
+	 * the cluster's time (standing.h).
+	 */
 	uint32_t stance;
-	/* The part of delay_ns that is due to the server's precision. */
+	/*
+	 * An NTP server's timestamps have a limited precision. This is the part
+	 * of the round trip delay_ns that comes from that limit.
+	 */
 	int64_t coarse_ns;
 	/* TCP's least round trip at the last answer; 0 if it is unknown. */
 	int64_t tcp_rtt_ns;
 	/* How far the estimate may be off if an attacker delays only the time
 	 * packets; 0 if there is no sign of that (guard.h). */
 	int64_t doubt_ns;
-	/* Whether the path is in doubt, because time packets are far slower
-	 * than TCP. */
+	/*
+	 * Tracks whether this peer's time packets take far longer than TCP's
+	 * packets do. That would suggest that an attacker delays them.
+	 */
 	struct guard_doubt way;
-	/* Counts the exchanges that were far slower than TCP. */
+	/*
+	 * Counts the exchanges whose round trip was far longer than TCP's round
+	 * trip to the same peer.
+	 */
 	uint64_t doubted;
 };
 
@@ -128,12 +140,16 @@ enum peer_verdict {
 	/* The exchange is invalid or unusable, and was dropped. */
 	PEER_REFUSED,
 	PEER_TAKEN,
-	/* Taken. The peer has restarted or was disrupted, so earlier samples
-	 * were dropped. */
+	/*
+	 * The exchange was accepted. The peer has restarted or its clock was
+	 * disrupted, so earlier samples were dropped.
+	 */
 	PEER_RESTARTED,
-	/* Taken, but it contradicts the earlier samples, which were dropped.
-	 * The output *held is the offset interval of those samples, and *met is
-	 * that of the new sample. */
+	/*
+	 * The exchange was accepted, but it contradicts the earlier samples, so
+	 * those were dropped. The output *held is the offset interval of the
+	 * earlier samples, and *met is that of the new sample.
+	 */
 	PEER_CONTRADICTED,
 };
 
@@ -144,10 +160,13 @@ enum peer_verdict peer_take(struct peer *peer,
 			    int64_t trust_since_ns, int64_t raw_ns,
 			    struct interval *held, struct interval *met);
 
-/* Takes the last exchange again, with a later and more exact departure time of
- * the answer (T3). That narrows the peer's interval and improves the estimate.
- * Returns PEER_REFUSED for any other exchange, and otherwise PEER_TAKEN or
- * PEER_CONTRADICTED. */
+/*
+ * A peer may report later, and more exactly, when its last answer left (T3).
+ * This function processes that exchange again with the better T3, which narrows
+ * the peer's interval and improves the estimate. Returns PEER_REFUSED if
+ * `exchange` is not the last exchange, and otherwise PEER_TAKEN or
+ * PEER_CONTRADICTED.
+ */
 enum peer_verdict peer_refine(struct peer *peer,
 			      const struct timesync_exchange *exchange,
 			      const struct exchange_limits *limits,

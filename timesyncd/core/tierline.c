@@ -59,10 +59,12 @@ static uint64_t of_most(const uint64_t *values, uint32_t count)
 }
 
 /*
- * Returns true, and fills *event, if most sources state another epoch or leader
- * than `line` has. A source states an epoch only if a majority of the nodes
- * confirms it. So a lower epoch number than ours means that the cluster was
- * created anew. That epoch is adopted once no source agrees with our epoch.
+ * Returns true, and fills *event, if the clock `line` must change to the epoch
+ * or leader that most of its sources state.
+ *
+ * A source states only an epoch that a majority of the nodes confirms. So if
+ * the sources state a lower epoch than ours, the cluster was created anew. We
+ * adopt that epoch only when no source agrees with ours any more.
  */
 static bool adopt_epoch(struct timesync *line, const struct follower *f,
 			struct timesync_event *event)

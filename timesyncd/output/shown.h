@@ -1,6 +1,12 @@
-/* The clock that users read (core/scale.h, core/fallback.h). Without UTC, that
- * clock is the timeline plus an offset, the shift. The shift comes from this
- * node's storaged, the leader's timesyncd, or a follower's sources. */
+/*
+ * Computes cluster time, the clock that users read (core/scale.h,
+ * core/fallback.h).
+ *
+ * If the cluster has no source of UTC, cluster time is its internal time (the
+ * timeline) plus an offset (the shift). A node gets that offset from its
+ * storaged, or from the leader's timesyncd. A host that is no node gets it from
+ * its time sources.
+ */
 #ifndef RAFTFS_TIMESYNCD_OUTPUT_SHOWN_H
 #define RAFTFS_TIMESYNCD_OUTPUT_SHOWN_H
 
@@ -18,8 +24,11 @@ struct shown {
 	struct aim aim;
 	struct hostdate date;
 	struct standing standing;
-	/* `abstains` means that the host's clock has no vote on the date, and
-	 * `steers` that this daemon steers that clock. The caller sets both. */
+	/*
+	 * `abstains` is true if this host's wall clock is left out when the
+	 * hosts vote on the cluster's time. `steers` is true if this daemon
+	 * adjusts that wall clock. The caller sets both.
+	 */
 	bool abstains, steers;
 	struct timesync_clock utc;    /* for shown_utc_clock() */
 	const struct shiftpage *page; /* NULL until the page is handed out */
@@ -28,20 +37,31 @@ struct shown {
 	 * equals the leader's time, because no storaged supplies an offset.
 	 */
 	bool plain;
-	/* True in a mesh whose leader takes the date from the hosts' clocks. A
-	 * leader of an earlier release does not. */
+	/*
+	 * True if the nodes run without Raft (a mesh), and their leader sets
+	 * cluster time by a vote of the hosts' wall clocks. A leader of an
+	 * earlier release holds no such vote.
+	 */
 	bool weighed;
 	/*
-	 * True while absent hosts may still outvote the standalone nodes' date.
+	 * In a mesh (nodes without Raft), the hosts' wall clocks vote on
+	 * cluster time. True while absent hosts could still change the result.
 	 */
 	bool open;
-	/* The mesh's date comes from the administrator (`raftfs clock set`) or
-	 * from UTC. */
+	/*
+	 * In a mesh (nodes without Raft): true if cluster time was set by
+	 * `raftfs clock set` or from UTC, and not from the hosts' wall clocks.
+	 */
 	bool by_word;
-	/* How often the mesh's date has moved. Each move is a disruption. */
+	/*
+	 * In a mesh (nodes without Raft): how often cluster time has jumped.
+	 * Readers are told of each jump as a disruption.
+	 */
 	uint32_t moves;
-	/* The leader is not asked for the offset of cluster time (its shift
-	 * guarantee) before this raw time. */
+	/*
+	 * The earliest raw time at which the leader may be asked again for the
+	 * offset from the internal time to cluster time.
+	 */
 	int64_t ask_raw_ns;
 };
 
@@ -51,8 +71,11 @@ struct shown {
 RFS_MUST_USE enum rfs_err shown_take_page(struct shown *shown, int fd);
 void shown_fini(struct shown *shown);
 
-/* Reads the offset of cluster time from storaged's page. Returns true if it has
- * changed, so that shown_update() must be called. */
+/*
+ * storaged publishes in shared memory the offset from the internal time to
+ * cluster time. This function reads that offset. Returns true if it has
+ * changed, so that shown_update() must be called.
+ */
 bool shown_look(struct shown *shown, const struct timesync_clock *timeline);
 
 /* Cluster time as of now; borrowed until the next call. */
@@ -86,7 +109,10 @@ shown_utc_clock(const struct shown *shown)
 	return shown_lacks_utc(shown) ? &shown->utc : shown_clock(shown);
 }
 
-/* The reason for the quality of shown_clock(); static text. */
+/*
+ * Returns a static text that explains why the clock of shown_clock() has its
+ * present quality.
+ */
 const char *shown_why(const struct shown *shown, const struct layers *layers);
 
 /*

@@ -41,22 +41,27 @@ struct backup_owner_facts {
 	/* The lineage (random id) of the cluster that wants the directory. */
 	uint64_t lineage;
 	int64_t now_ns;
-	/* When a restore, rescue or recovery created that cluster; 0 if
-	 * unknown. */
+	/*
+	 * When a restore, rescue or recovery created the cluster that wants the
+	 * directory; 0 if unknown.
+	 */
 	int64_t born_ns;
 	bool has_backups;
 	int64_t last_backup_ns;
 	/*
-	 * True if the directory's backups were made by the cluster that wants
-	 * the directory, or by the cluster from which it was restored, rescued
-	 * or recovered.
+	 * True if the cluster that wants the directory has made the backups in
+	 * it. Also true if that cluster was restored, rescued or recovered from
+	 * the one that made them.
 	 */
 	bool is_heir;
 };
 
 enum backup_owner_verdict {
 	BACKUP_OWNER_FREE, /* the directory has no label and no backups */
-	/* This cluster has recently lost the directory, and gets it back. */
+	/*
+	 * Another cluster has recently taken the directory over from this one.
+	 * This cluster gets it back.
+	 */
 	BACKUP_OWNER_RETURNS,
 	/* The cluster may take the directory, but only by a user's command. */
 	BACKUP_OWNER_PASSES,
@@ -70,8 +75,8 @@ enum backup_owner_verdict
 backup_owner_decide(const struct backup_owner_facts *facts);
 
 /*
- * Returns true if the cluster with this lineage (id) has lost the backup
- * directory so recently that it may take the directory back.
+ * Returns true if the cluster with this lineage (id) may take the backup
+ * directory back, because another cluster took it over only recently.
  */
 bool backup_owner_returns(const struct backup_label *label, uint64_t lineage,
 			  int64_t now_ns);

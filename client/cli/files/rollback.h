@@ -26,14 +26,17 @@
 struct rollback_choice {
 	/*
 	 * Lists, sorted, the names to restore from the directory `dir` of the
-	 * earlier tree. Some files must be restored last, after all else below
-	 * that directory. With is_late it lists only these files, and otherwise
-	 * only the others.
+	 * earlier tree. Some files are "late": they must be restored after
+	 * everything else below that directory. If is_late is true, only the
+	 * late files are listed; if false, only the others.
 	 */
 	enum rfs_err (*list)(const void *ctx, uint64_t dir, bool is_late,
 			     struct listing *names);
-	/* Returns the present inode to which the earlier file `ino` is to be
-	 * hard-linked, or 0 if there is none. */
+	/*
+	 * The file `ino` of the earlier tree may have to be restored as a hard
+	 * link to an existing file. Returns that existing file's inode number,
+	 * or 0 if no link is to be made.
+	 */
 	uint64_t (*find_twin)(const void *ctx, uint64_t ino);
 	const void *ctx;
 };

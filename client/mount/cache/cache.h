@@ -46,8 +46,10 @@ struct cache_judge {
 };
 
 struct cache {
-	/* All zero if the mount runs on a node. The node's shared pages then
-	 * show whether a cached reply is valid. */
+	/*
+	 * All zero if the mount runs on a node. Such a mount checks its cached
+	 * replies against the node's shared memory instead.
+	 */
 	struct cache_judge judge;
 	/*
 	 * Returns true if the mount has changed the inode locally, under a
@@ -140,7 +142,10 @@ void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page);
 
-/* Counts a change through this mount. cache_changed() calls this itself. */
+/*
+ * Counts one change that was made through this mount. A caller of
+ * cache_changed() need not call this too.
+ */
 static inline void cache_count_change(struct cache *cache)
 {
 	cache->changes++;

@@ -36,9 +36,10 @@ static struct file_deleg_file *find_or_add(struct file_deleg *deleg,
 }
 
 /*
- * Frees the record of each file whose pause (a time without requests for its
- * delegation) ended more than FILE_DELEG_PAUSE_NS ago. The record is kept that
- * long so that the file's next pause can be longer than the last.
+ * After a recall, the mount pauses before it requests that file's delegation
+ * again. This function frees the record of each file whose pause ended more
+ * than FILE_DELEG_PAUSE_NS ago. The record is kept that long so that the file's
+ * next pause can be longer than the last.
  */
 static void forget_paused(struct file_deleg *deleg, int64_t now_ns)
 {

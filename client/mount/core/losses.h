@@ -39,10 +39,9 @@
 /* A process id that stands for an unknown process. */
 #define LOSSES_ANYBODY 0
 /*
- * A process may not have learnt yet that its writes to a file were lost. Until
- * it gets the error, other processes that open the file get errors too. This is
- * the longest time for which they do. It is longer than PostgreSQL's default of
- * 300 s between syncs.
+ * If a process has lost writes to a file and has had no error yet, other
+ * processes that open the file get errors too. They get them for at most this
+ * long. The limit is longer than PostgreSQL's default of 300 s between syncs.
  */
 #define LOSSES_HOLD_BACK_SEC 900u
 
@@ -69,8 +68,12 @@ struct loss_record {
 	bool has_unknown_writer;
 };
 
-/* Processes that have lost writes, and have had no error since. The layout is
- * part of base/mountstate.h, and is valid after each single write to memory. */
+/*
+ * The processes that have lost writes, and have not been given an error since.
+ * The struct is kept in the mount's shared memory, so its layout is part of
+ * that format (base/mountstate.h). It must be valid after every single store to
+ * it, because the mount may crash at any time.
+ */
 struct loss_writers {
 	_Atomic uint64_t used; /* entries from this index on are free */
 	struct loss_writer {
@@ -88,17 +91,23 @@ struct losses {
 	size_t record_count;
 	struct {
 		uint64_t first_ino, last_ino;
-		/* The value of `count` when this range of inodes was last
-		 * extended; 0 if there is no range. Each inode in the range
-		 * that has no record counts as having lost data. */
+		/*
+		 * When the table of records is full, losses are kept only as
+		 * this range of inode numbers. Each inode in the range that has
+		 * no record counts as having lost data. `number` is the value
+		 * of `count` when the range was last extended; 0 if there is no
+		 * range.
+		 */
 		uint64_t number;
 	} range;
 
 	/* The processes whose writes were lost. This struct owns the list,
 	 * unless `copy` is set. */
 	struct loss_writers *writers;
-	/* The copy in the shared state (losses_copy.h); NULL if there is
-	 * none. */
+	/*
+	 * A copy of this state in shared memory, which survives a crash of the
+	 * mount (losses_copy.h); NULL if there is none.
+	 */
 	struct losses_copy *copy;
 };
 
@@ -172,10 +181,12 @@ void losses_reap(struct losses *losses, uint64_t ino,
 		 bool (*is_alive)(int32_t process));
 
 /*
- * Adds `seconds` to the age of each loss. Also forgets each loss that was
- * reported, unless stops_any() returns true, which means that calls through an
- * open description of the inode must still fail. Before this call,
- * losses_check() must have run for each open description since the latest loss.
+ * Adds `seconds` to the age of each loss, and forgets the losses that were
+ * reported. A loss is kept if stops_any() returns true for its inode. That
+ * means that calls through some open description of the inode must still fail.
+ *
+ * Since the latest loss, losses_check() must have run for each open
+ * description.
  */
 void losses_age(struct losses *losses, uint32_t seconds,
 		bool (*stops_any)(void *ctx, uint64_t ino), void *ctx);

@@ -76,8 +76,11 @@ struct handle {
 	/* The file's version when this description last read it; used for
 	 * access times. */
 	_Atomic uint64_t read_version;
-	/* True once read(2) or lseek(2) has used the description. Until then,
-	 * its READs may be for a mapping. */
+	/*
+	 * True once read(2) or lseek(2) has used this open file description.
+	 * Until then, a FUSE READ request on it may come from a page fault in a
+	 * memory mapping.
+	 */
 	_Atomic bool is_read;
 	bool direct; /* opened with FUSE's direct_io */
 	/* Opened for writing. Only then does close(2) report failed writes. */
@@ -92,10 +95,10 @@ struct files {
 	_Atomic unsigned int count;
 	uint64_t handles_made; /* `lock` protects this field and the next. */
 	/*
-	 * When a file with is_bypassed set was last removed from `by_ino`.
-	 * Until then, its changes went to the cluster and not through a
-	 * directory delegation. Files share the slots; the index is ino %
-	 * FILES_BYPASS_SLOTS.
+	 * Changes of a file with is_bypassed go straight to the cluster, even
+	 * under a directory delegation. When such a file is removed from
+	 * `by_ino`, the time is recorded here, at the index ino %
+	 * FILES_BYPASS_SLOTS. So several files share a slot.
 	 */
 	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
@@ -143,14 +146,19 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 void files_close_handle(struct files *files, struct raftfs *fs,
 			uint64_t number);
 
-/* In a new process of the mount: restores the open inodes and their unsent data
- * from the shared state. The caller opens their descriptions, and then calls
- * files_end_resume(). Returns the number of files that have lost data. */
+/*
+ * Call it when a new process takes over the mount. It restores the open inodes
+ * and their unsent data from shared memory. The caller then reopens their file
+ * descriptions, and calls files_end_resume(). Returns the number of files that
+ * have lost data.
+ */
 unsigned int files_resume(struct files *files, struct raftfs *fs);
 void files_end_resume(struct files *files);
 
-/* Returns true if, for some file, the kernel may still have further parts of an
- * appending write(2). */
+/*
+ * The kernel may split one appending write(2) into several requests. Returns
+ * true if further requests of such a write may still come for some file.
+ */
 bool files_have_open_record(struct files *files);
 
 /* Call before `bytes` are written to the file. Commits cached data if memory,
@@ -186,7 +194,7 @@ RFS_MUST_USE enum rfs_err files_show(struct files *files, struct raftfs *fs,
  * That happens after a time-out, a kill, or a crash of the mount. */
 bool files_have_left_writes(const struct files *files);
 
-/* May this process have written some of the file's cached data? */
+/* Returns true if `process` may have written some of the file's cached data. */
 bool files_is_writer(struct handle *handle, pid_t process);
 
 /* Returns true if the file's cached data cannot be committed until another host
@@ -204,10 +212,12 @@ RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
  */
 enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
 
-/* Call when a new session has got back some locks of the previous one. The
- * file's cached data may then be sent in the new session, unless a lost lock
- * may have guarded that data. is_locked says that the new session has got back
- * locks on this file. */
+/*
+ * Call it when a new session has got back some locks of the previous session.
+ * It allows the file's cached data to be sent in the new session, unless that
+ * data may have been written under a lock that is now lost. is_locked is true
+ * if the new session has got back locks on this file.
+ */
 void files_move_fence(struct files *files, const struct session_change *change,
 		      uint64_t ino, bool is_locked);
 
@@ -239,9 +249,10 @@ int64_t files_bypassed_raw_ns(struct files *files, uint64_t ino);
 bool files_has_reader(struct files *files, uint64_t ino);
 
 /*
- * The kernel announces each buffered write(2) by a GETXATTR request (record.h).
- * Call this for that request. If `ino` is open, the thread's previous append
- * then counts as complete.
+ * Before each buffered write(2), the kernel sends a GETXATTR request
+ * (record.h). Call this function for that request. It shows that the thread's
+ * previous write(2) has ended. So if `ino` is open, the thread's previous
+ * append counts as complete.
  */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
@@ -281,9 +292,9 @@ RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
 				    uint64_t ino);
 
 /*
- * These two set and get whether the open file is known to have no name. A pin
- * (the cluster keeps a removed file, see files_pin()) does not show that: the
- * pin comes only after the removal, and stays if the file gets a new name.
+ * These two set and get whether the open file is known to have no name. Whether
+ * the file is pinned (files_pin()) does not tell that. A file is pinned only
+ * after its removal, and stays pinned if it gets a new name.
  */
 void files_set_nameless(struct files *files, uint64_t ino, bool is_nameless);
 bool files_is_nameless(struct files *files, uint64_t ino);

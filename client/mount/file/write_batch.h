@@ -33,8 +33,8 @@ enum saved_write_flag {
 	/* The bits that hold the write's enum record_kind. */
 	SAVED_WRITE_RECORD_KIND = 1 | 4 | 8,
 	/*
-	 * A quota may refuse this write of mapped pages
-	 * (write_cache_write.lacks_room).
+	 * The data comes from mmap(2) and may exceed the free space or a quota,
+	 * so the cluster may refuse it (write_cache_write.lacks_room).
 	 */
 	SAVED_WRITE_NO_ROOM = 2,
 };
@@ -88,8 +88,8 @@ enum write_batch_state {
 };
 
 /*
- * Receives the file's new attributes, for a program whose change of attributes
- * travels in the same command as the data.
+ * A program's change of attributes may be sent in the same command as the
+ * file's cached data. This struct then receives the file's new attributes.
  */
 struct write_batch_result {
 	bool is_set;

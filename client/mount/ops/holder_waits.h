@@ -28,9 +28,11 @@ bool holder_waits_restart(fuse_req_t req, const struct command *command,
 			  bool changes_names, enum rfs_err err);
 
 /*
- * Makes a restarted system call wait for the other host, at a point where the
- * kernel has no lock. Call it at the start of a GETATTR that names no open
- * file. Returns true if it has set the request aside, or has answered it.
+ * A change that must wait for another host's delegation gets ESTALE, so the
+ * kernel restarts its system call. This function makes the restarted call wait
+ * during its path lookup, where the kernel holds no lock. Call it at the start
+ * of each GETATTR that names no open file. Returns true if it has set the
+ * request aside, or has answered it.
  */
 bool holder_waits_stop_walk(fuse_req_t req);
 

@@ -44,7 +44,10 @@ enum waste_need {
 	WASTE_SEAMS,  /* a few extents, or a few dead bytes */
 	WASTE_CRUMBS, /* many small extents */
 	WASTE_DEAD,   /* too many dead bytes */
-	/* mostly dead bytes, and the rest fits into one log entry */
+	/*
+	 * The range's chunks are mostly unused, and the bytes still in use fit
+	 * into one log entry.
+	 */
 	WASTE_HOLLOW,
 	WASTE_NEEDS,
 };
@@ -116,9 +119,16 @@ struct plan_sum {
 	 */
 	uint64_t dead_bytes;
 	uint32_t seams; /* places where two ranges meet without a hole */
-	/* seams at which the data is not contiguous in one chunk */
+	/*
+	 * the number of places where two ranges are adjacent in the file, but
+	 * their data is not adjacent in one chunk
+	 */
 	uint32_t breaks;
-	bool ends_early; /* the data ends before the end of the window */
+	/*
+	 * True if the data ends before the end of the examined, aligned range
+	 * of the file (the window).
+	 */
+	bool ends_early;
 };
 
 static inline bool plan_is_partly_dead(uint64_t live, uint64_t whole)

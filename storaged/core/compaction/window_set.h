@@ -1,7 +1,11 @@
-/* A set of compaction windows (waste.h) of any extent maps, stored as sorted
- * spans in fixed memory. A set that is full joins the spans that are closest.
- * So it may gain windows that were not added, but it never loses one. A zeroed
- * set is empty. */
+/*
+ * A set of compaction windows. A window is an aligned range of a file that
+ * compaction examines as a unit (waste.h). The set may have windows of many
+ * files, and stores them as sorted spans in fixed memory.
+ *
+ * A set that is full joins the spans that are closest. So it may gain windows
+ * that were not added, but it never loses one. A zeroed set is empty.
+ */
 #ifndef RAFTFS_STORAGED_CORE_COMPACTION_WINDOW_SET_H
 #define RAFTFS_STORAGED_CORE_COMPACTION_WINDOW_SET_H
 

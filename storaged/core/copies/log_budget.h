@@ -24,7 +24,11 @@ struct log_budget {
 	bool slows_writers;
 	uint64_t debt_bytes;
 	int64_t paid_raw_ns;
-	int64_t ample_raw_ns; /* the last time at which the debt was small */
+	/*
+	 * The last time at which this node's writes to the log were at most
+	 * slightly ahead of the allowed rate.
+	 */
+	int64_t ample_raw_ns;
 	int64_t scarce_until_raw_ns;
 };
 

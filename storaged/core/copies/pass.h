@@ -76,8 +76,10 @@ void pass_spend(struct pass *pass, const struct pass_limits *limits,
 void pass_end(struct pass *pass, const struct pass_limits *limits,
 	      int64_t wall_ns);
 
-/* Returns the time since the last pass ended, or since the first pass was
- * due. */
+/*
+ * Returns the time since the last pass ended. If none has ended yet, returns
+ * the time since the first pass_tick().
+ */
 int64_t pass_age_ns(const struct pass *pass, int64_t wall_ns);
 bool pass_is_overdue(const struct pass *pass, const struct pass_limits *limits,
 		     int64_t wall_ns);

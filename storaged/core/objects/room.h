@@ -34,8 +34,10 @@ struct room {
 	uint64_t waiting_bytes; /* the cluster's data that awaits its upload */
 	uint64_t cached_bytes;
 	uint64_t cached_max_bytes;
-	/* The last time at which an object was stored, a chunk was evicted, or
-	 * space was not short. */
+	/*
+	 * The last time of progress in freeing space: an object was uploaded,
+	 * or a chunk was evicted. While space is not short, it keeps advancing.
+	 */
 	int64_t moved_raw_ns;
 	/*
 	 * While uploads stall, writes are spaced out. This is the earliest time

@@ -32,7 +32,10 @@ enum key_kind {
 	KEY_CLAIM = 'H',
 	/* [0, public key] an invitation to join (invitations.h) */
 	KEY_INVITATION = 'I',
-	/* [quota and unit, sender] use beyond a quota's limit (overdraft.h) */
+	/*
+	 * [quota and unit, client] how far that client has exceeded the quota's
+	 * limit (overdraft.h)
+	 */
 	KEY_DEBT = 'K',
 	/* [chunk id] the object that has the chunk, and its offset */
 	KEY_PLACE = 'L',
@@ -60,7 +63,9 @@ enum key_kind {
 	/* [delegation] a delegation that the cluster has broken (lapsed.h) */
 	KEY_LAPSED = 'Z',
 	KEY_XATTR = 'a',       /* [inode, name] an extended attribute */
-	/* [delegation, last inode] a range of inodes that it covers */
+	/*
+	 * [delegation, last inode] a range of inodes that the delegation covers
+	 */
 	KEY_HELD = 'b',
 	/* [directory, cookie] a name, in the order of listings */
 	KEY_COOKIE = 'c',
@@ -70,10 +75,16 @@ enum key_kind {
 	KEY_LOCKS = 'f',       /* [inode] a file's locks */
 	/* [last chunk id] a range of chunk ids that a node may use */
 	KEY_GRANT = 'g',
-	/* [session] up to which log index it has acknowledged unlinked files */
+	/*
+	 * [session] the log index up to which the session has acknowledged
+	 * removals of files (orphan_acks.h)
+	 */
 	KEY_KEEPER = 'h',
 	KEY_INODE = 'i',       /* [inode] its attributes */
-	/* [log index, session] the KEY_KEEPER records, sorted by their index */
+	/*
+	 * [log index, session] a second key for each KEY_KEEPER record, which
+	 * sorts the sessions by the log index that they have acknowledged
+	 */
 	KEY_SETTLED = 'j',
 	/* [chunk id] its size, hash and reference count */
 	KEY_CHUNK = 'k',
@@ -89,8 +100,9 @@ enum key_kind {
 	/* [kind and number] work left to later entries (deferred.h) */
 	KEY_TRASH = 't',
 	/*
-	 * [log index; in a batch also the command's number] an unlinked inode
-	 * that some session has not yet acknowledged
+	 * [log index] an inode whose last name that log entry has removed,
+	 * while some session has not acknowledged the removal. If the entry is
+	 * a batch, the command's position in it follows the index.
 	 */
 	KEY_UNSETTLED = 'u',
 	/* [session, inode] the session must return its lock delegation */
@@ -104,7 +116,10 @@ enum key_kind {
 	KEY_ANSWER = 'x',
 	/* [delegation, quota] room set aside in the quota (reservation.h) */
 	KEY_RESERVATION = 'y',
-	/* [broken delegation, inode] who has changed the inode since */
+	/*
+	 * [delegation, inode] who has changed the inode since the cluster
+	 * revoked that delegation
+	 */
 	KEY_CHANGER = 'z',
 };
 

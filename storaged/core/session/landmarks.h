@@ -54,7 +54,10 @@ struct landmarks {
 struct landmarks_claim {
 	uint64_t lineage;
 	struct log_point seen;
-	/* These two are used only if lineage and `seen` are both zero. */
+	/*
+	 * A client of an older release sends neither `lineage` nor `seen`. Only
+	 * then is the client judged by these two fields.
+	 */
 	uint64_t session;
 	uint64_t known_index;
 };

@@ -1,7 +1,7 @@
 /*
- * Decides what a user may read in a past state of the default retention window.
- * It compares an inode's owner and permissions at that time with its latest
- * ones.
+ * Decides what a user may read in the past states of the tree that the cluster
+ * keeps by default. It compares an inode's owner and permissions in the past
+ * state with its latest ones.
  */
 #include "storaged/core/snapshot/past_access.h"
 
@@ -56,8 +56,9 @@ static bool find_latest(const struct past *past, uint64_t ino,
 		last_saved_ns(past->present, key_number(&key, KEY_INODE, ino));
 
 	/*
-	 * The inode is deleted; read it in the past state at ts_ns. The record
-	 * of that state may be gone, so fill in its fields here.
+	 * The inode is deleted, so read it from the past state at ts_ns. The
+	 * record that describes that past state may be gone already. So build
+	 * the description here instead of loading it.
 	 */
 	latest->past = *past;
 	latest->past.kv.txn = &latest->past;
@@ -125,9 +126,9 @@ enum rfs_err past_access_allow(struct past *past,
 }
 
 /*
- * Returns true for devices, pipes and sockets. In the past, only their owners
- * may see them, because the kernel opens them by their old mode without asking
- * the mount.
+ * Returns true for devices, pipes and sockets. In a past state of the tree,
+ * only their owners may see them. The reason is that the kernel opens such a
+ * file without asking the mount, and would check only its old mode.
  */
 static bool is_special(const struct inode *inode)
 {

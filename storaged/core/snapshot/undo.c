@@ -81,8 +81,9 @@ bool undo_is_newer(struct bytes key, const struct moment *moment)
 	uint64_t cookie, quota;
 
 	/*
-	 * No past state has extents in map 0, which is used only during
-	 * chunkmap_move().
+	 * An inode or extent map that was created after the past state is not
+	 * part of that state. Neither is extent map 0, which has extents only
+	 * temporarily, during chunkmap_move().
 	 */
 	if (number == 0 || number >= moment->next_ino)
 		return true;
@@ -296,10 +297,11 @@ static uint64_t stored_bytes(struct bytes key, struct bytes image)
 }
 
 /*
- * Saves `image` as the old value of the key for this past state. *record_bytes
- * is the total size of the values that are saved only for the default retention
- * period. It grows unless the state has a name, as a snapshot does.
- * record_bytes may be NULL.
+ * Saves `image` as the value that the key had in the past state `moment`.
+ *
+ * Unless record_bytes is NULL, adds the record's size to *record_bytes. That
+ * total is the space taken by the history that the cluster keeps by default. So
+ * nothing is added for a state that has a name, such as a snapshot.
  */
 static void add(struct kv *kv, struct bytes key, const struct moment *moment,
 		struct bytes image, uint64_t *record_bytes)
@@ -475,7 +477,10 @@ bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget)
 	struct moment older;
 
 	if (moment_up_to(a->kv, ts_ns, &older) != RFS_ERR_OK)
-		/* No older state exists, so none needs a record. */
+		/*
+		 * There is no older past state to take over the undo records.
+		 * Use an empty state, which needs none of them.
+		 */
 		older = (struct moment){.next_ino = 0};
 	for (; *budget > 0; --*budget) {
 		if (kv_seek(a->kv, from, &found, &value) != RFS_ERR_OK ||

@@ -15,14 +15,22 @@
 #include "storaged/core/snapshot/undo.h"
 
 /*
- * The "owner" of some data is the only past state that shows it. It is given as
- * the log time of a snapshot or undo point, or as one of these values.
+ * If only one snapshot or undo point contains some data, it is the "owner" of
+ * that data. An owner is identified by its log time. Data without such an owner
+ * gets one of the following values.
  */
-/* Only unnamed states of the retention window show the data. */
+/*
+ * The data is only in past states that have no name, and are kept for a limited
+ * period (the retention window).
+ */
 #define WINDOW INT64_C(-2)
-/* The present shows the data, or a named state and another state do. */
+/*
+ * The data is in the present tree, or is in a snapshot or undo point and also
+ * in another past state.
+ */
 #define SHARED INT64_C(-1)
-#define NOBODY INT64_C(0)  /* Only states that have ended show the data. */
+/* The data is only in past states that have expired or were deleted. */
+#define NOBODY INT64_C(0)
 
 struct use {
 	uint32_t from, to; /* offsets in the chunk */
@@ -53,8 +61,8 @@ struct viewers {
 	int64_t until_ns;
 	struct moment newer, older; /* all zero if there is no such moment */
 	/*
-	 * True if `newer` has a name and is not in the retention window, so
-	 * that deleting the name frees its data.
+	 * True if the past state `newer` is kept only because it has a name, as
+	 * a snapshot does. Deleting that name would end the state.
 	 */
 	bool ends_at_removal;
 };
@@ -79,7 +87,10 @@ struct unshared {
 	 */
 	struct named *named;
 	size_t named_count, named_capacity;
-	/* the last member read from KEY_NAMED or KEY_EXPIRING */
+	/*
+	 * The scan of the KEY_NAMED or KEY_EXPIRING records continues after
+	 * this log time.
+	 */
 	int64_t member_ns;
 	/*
 	 * Chunks for which the walk has found some, but not all, of the extents
@@ -88,14 +99,14 @@ struct unshared {
 	struct table chunks;
 	struct table sums;
 	/*
-	 * The part of the sum for WINDOW that is in inline chunks, whose data
-	 * is stored in the log entry.
+	 * The bytes that only unnamed past states use (WINDOW), and that are in
+	 * small chunks which came inside log entries.
 	 */
 	uint64_t inline_bytes;
 	uint32_t use_count, uses_max;
 	/*
-	 * Only one in `stride` chunks with several uses is counted; 1 means
-	 * all.
+	 * Chunks that several extents use may be sampled: only one in `stride`
+	 * of them is counted. With 1, all are counted.
 	 */
 	uint64_t stride;
 	bool saw_change;
@@ -134,12 +145,13 @@ static int use_order(const void *left, const void *right)
 }
 
 /*
- * Several owners (snapshots, or the present) use this chunk. If only one owner
- * uses a range of bytes, adds that range to the owner's sum.
+ * For a chunk that several owners (snapshots, or the present tree) use: finds
+ * the byte ranges that only one owner uses, and adds each to that owner's sum.
  *
- * The loop visits the uses by their start. Of those seen so far, `far` ends
- * last, and the uses of other owners end at rival_to or earlier. So the bytes
- * from rival_to to far.to have one owner.
+ * The loop visits the used ranges in the order of their start. `far` is the
+ * range that ends last among those visited. The visited ranges of all other
+ * owners end at or before rival_to. So only the owner of `far` uses the bytes
+ * from rival_to to far.to.
  */
 static void credit_parts(struct unshared *u, struct chunk *chunk)
 {
@@ -190,8 +202,8 @@ static void drop(struct unshared *u, struct chunk *chunk)
 
 /*
  * Adds the chunk's bytes to the sums of the snapshots that use it, and forgets
- * the chunk. If only one owner uses the chunk, its removal would free the whole
- * chunk, so unused bytes count too.
+ * the chunk. If only one snapshot uses the chunk, deleting that snapshot would
+ * free the whole chunk. So the chunk's unused bytes are added too in that case.
  */
 static void settle(struct unshared *u, struct chunk *chunk)
 {
@@ -358,10 +370,10 @@ static bool shows(const struct moment *moment, uint64_t map, int64_t after_ns)
 }
 
 /*
- * Returns the log time of the only snapshot that shows this saved extent, or
- * else WINDOW, SHARED or NOBODY. A past state shows a saved value if the state
- * is not newer than that value, but is newer than the key's previous saved
- * value (V1).
+ * Returns the log time of the only snapshot that contains this old extent. If
+ * there is no such snapshot, returns WINDOW, SHARED or NOBODY. The extent is in
+ * the past states up to saved->ts_ns that are newer than the previous saved
+ * value of the same key (V1).
  */
 static int64_t owner_of(struct unshared *u, struct kv *kv,
 			const struct undo_extent *saved)

@@ -42,10 +42,10 @@ struct cache_truth_file {
 	struct cache_cell {
 		uint32_t written;
 		/*
-		 * The highest write number that a read has shown for this cell;
-		 * the writes to a cell are numbered in order. Only reads count
-		 * that came after the cluster last ended the file's delegation
-		 * by force.
+		 * The writes to a cell are numbered in order. This is the
+		 * highest number that a mount has read back from its own
+		 * uncommitted data. It is reset to 0 when the cluster takes the
+		 * file's delegation away by force.
 		 */
 		uint32_t shown;
 		uint32_t durable;
