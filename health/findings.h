@@ -12,7 +12,10 @@
 struct findings {
 	const struct collect_nodes *nodes;
 	const char *target;
-	/* The command with which advice begins, for example "raftfs -d run". */
+	/*
+	 * The start of each command that is suggested to the user, for example
+	 * "raftfs -d run".
+	 */
 	char raftfs[CONFIG_PATH_MAX + 16];
 	struct verdict *verdict;
 	uint32_t size;	/* the number of voters in the cluster */

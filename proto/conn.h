@@ -218,11 +218,11 @@ void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
 		      uint64_t *received_bytes);
 
 /*
- * These two detect a bulk transfer on a TCP connection: the first outgoing, the
- * second incoming. *mark is a byte count that the caller keeps between calls,
- * initially 0. If 8 KiB or more were transferred since *mark was set, they
- * update *mark and return true. Outgoing bytes count when the peer's kernel has
- * acknowledged them, and only while at least 8 KiB more are waiting.
+ * These two return true if a TCP connection is in a bulk transfer: it has moved
+ * at least 8 KiB since *mark was set. They then update *mark. The caller keeps
+ * *mark between calls, and starts it at 0. conn_has_received() counts incoming
+ * bytes. conn_has_delivered() counts the outgoing bytes that the peer's kernel
+ * has acknowledged, but only while at least 8 KiB more are waiting.
  */
 bool conn_has_delivered(const struct conn *conn, uint64_t *mark);
 bool conn_has_received(const struct conn *conn, uint64_t *mark);

@@ -37,10 +37,11 @@
 	"disk images; mount or connect again"
 
 /*
- * A special value of FileReply.roll_call. That field normally asks a client to
- * report its files. A node sends this value before it first refuses a connected
- * client for one of the two reasons above. A mount of an older release then
- * renews its session at once, is refused, and stops.
+ * A special value of FileReply.roll_call, a field that normally asks a client
+ * to report its files. It serves mounts of older releases. A node sends it
+ * before it first refuses a connected client that has seen another cluster, or
+ * log entries that this cluster lacks. Such a mount then renews its session at
+ * once, is refused, and stops.
  */
 #define REFUSALS_ROLL_CALL UINT64_MAX
 

@@ -21,16 +21,18 @@
 /* A page ends with the entry that exceeds this size. */
 #define LOGPAGE_BYTES_MAX   (256u * 1024)
 
-/* One page, which is made once and filled many times. logpage_new() returns
- * NULL if memory is short. */
+/*
+ * A buffer for one page of the output of `raftfs log`. It is made once and
+ * filled many times. logpage_new() returns NULL if memory is short.
+ */
 struct logpage;
 struct logpage *logpage_new(void);
 void logpage_free(struct logpage *logpage); /* may be NULL */
 
 /*
- * Returns the records (time points) that convert entries' stamps to cluster
- * time. Each record gives the offset at one entry (timepoints.h). Each page
- * includes a few of them.
+ * Returns the records that convert the stamps of log entries to cluster time
+ * (timepoints.h). Each record gives the offset between the two at one entry.
+ * logpage_fill() adds a few of these records to each page of its output.
  */
 struct timepoints *logpage_points(struct logpage *logpage);
 

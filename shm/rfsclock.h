@@ -61,7 +61,10 @@ struct rfsclock_status {
 	int64_t age_ns; /* time since the sample was published */
 	int64_t offset_ns; /* cluster minus raw */
 	int64_t bound_ns;  /* half the interval's width at publication */
-	uint32_t growth_ppb; /* the rate at which the bound grows since then */
+	/*
+	 * The rate at which the error bound has grown since it was published.
+	 */
+	uint32_t growth_ppb;
 	int32_t drift_ppb;
 	int64_t part_delay_ns;
 	int64_t part_dispersion_ns;

@@ -1,4 +1,7 @@
-/* The clock core as the rest of timesyncd drives it. Loop thread only. */
+/*
+ * The functions through which the rest of timesyncd drives the clock core. Call
+ * them only on the event loop's thread.
+ */
 #ifndef RAFTFS_TIMESYNCD_STEP_H
 #define RAFTFS_TIMESYNCD_STEP_H
 
@@ -24,9 +27,12 @@ void step_switch_steering(struct daemon *daemon);
 /* Reads the date file in `dir`. Call it before steering begins. */
 void step_open_date(struct daemon *daemon, const char *dir);
 
-/* Runs instead of the daemon: steps the host's clock forward to the saved date,
- * if a start of the daemon would do that. Only daemon->config is needed. A
- * failure is only logged. */
+/*
+ * Steps the host's clock forward to the date that timesyncd has last saved, if
+ * a start of the daemon would do that. It is for a process that does only this,
+ * and does not run the daemon. Only daemon->config is needed. A failure is only
+ * logged.
+ */
 void step_raise_only(struct daemon *daemon);
 
 /* Call once a second. Checks whether another time daemon keeps the host's
@@ -44,9 +50,12 @@ void step_steer(struct daemon *daemon);
  * It is borrowed until the next step. */
 const struct meshdate_ballot *step_ballot(struct daemon *daemon);
 
-/* Each of these steps the core if it finds a change. The first looks for a
- * suspend in the host's clocks, the second reads the consensus page, and the
- * third chooses the time leader among standalone nodes without raftd. */
+/*
+ * Each of these checks for one kind of change, and passes a change to the core
+ * as an event. step_poll_clocks() checks the host's clocks for a suspend.
+ * step_poll_consensus() reads the state that raftd publishes in shared memory.
+ * step_poll_mesh() chooses the time leader if the nodes run without raftd.
+ */
 void step_poll_clocks(struct daemon *daemon);
 void step_poll_consensus(struct daemon *daemon);
 void step_poll_mesh(struct daemon *daemon);

@@ -56,10 +56,10 @@ struct dial {
 	bool leaves_witness;
 	int64_t until_raw_ns;
 	/*
-	 * Once the attempt to connect to one node has failed, the other nodes
-	 * get only this much time to answer; 0 for no such limit. The caller
-	 * can then soon dial again, when the failed node may be back. That
-	 * matters because the client must renew its session in time.
+	 * A shorter time limit that begins when the connection to any one node
+	 * fails; 0 for none. The other nodes get only this long to answer. The
+	 * caller can then soon dial again, and the failed node may be back by
+	 * then. This helps the client to renew its session in time.
 	 */
 	int64_t again_ns;
 	/*

@@ -43,9 +43,12 @@ static void append_refuse(struct raft *raft, const struct raft_message *m)
 	uint64_t previous = m->append.previous_index;
 	uint64_t term = m->append.previous_term;
 
-	/* If the terms are equal, only the entries' timestamps differ. That
-	 * means that a node forgot its vote and this term had two leaders.
-	 * Their logs share no entry of the term (E7). */
+	/*
+	 * Our entry at `previous` may have the leader's term and still
+	 * conflict, because its timestamp differs. Then that term had two
+	 * leaders, because a node forgot its vote. Their logs share no entry of
+	 * that term (E7), so look for agreement in earlier terms.
+	 */
 	if (log_term_at(&raft->log, previous) == term)
 		term--;
 
@@ -176,7 +179,8 @@ static uint64_t append_take(struct raft *raft, const struct raft_message *m,
 			break;
 		}
 		if (raft_append(raft, e) != RFS_ERR_OK)
-			break; /* our answer makes the leader send it again */
+			/* Our answer makes the leader send this entry again. */
+			break;
 		append_judge_stamp(raft, e);
 		last = e->index;
 	}
@@ -260,10 +264,10 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 {
 	uint64_t match = m->append_reply.match_index;
 	/*
-	 * The follower may be getting a snapshot because our disk no longer has
-	 * the entry at next_index. This is true if the follower now has that
-	 * entry. Our disk may have the later entries, so the snapshot may no
-	 * longer be needed.
+	 * A follower gets a snapshot when our disk no longer has the entry at
+	 * next_index. passed_gap is true if the follower reports that it has
+	 * that entry after all. Our disk may have the later entries, so the
+	 * snapshot may no longer be needed.
 	 */
 	const bool passed_gap = raft->config.recalls && match >= p->next_index;
 
@@ -324,9 +328,9 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 				       m->append_reply.hint_term);
 
 	/*
-	 * The follower's log can agree with ours only before the first entry
-	 * that we have in memory. replicate.c then sends entries from the disk,
-	 * or a snapshot.
+	 * The follower's hint lies before the first entry that we have in
+	 * memory, so the logs can agree only at an older entry. replicate.c
+	 * then sends entries from the disk, or a snapshot.
 	 */
 	if (hint < log_first_index(&raft->log) - 1)
 		probe = lagging_probe(p, refused, hint);
@@ -337,10 +341,12 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	p->probe_waits = false;
 }
 
-/* Records the round (numbered check of our leadership) that the follower has
- * answered. The follower still followed us after that round began. A follower
- * answers a new round at once, so an answer to the present round also measures
- * a round trip. */
+/*
+ * The leader checks its leadership in numbered rounds. This function records
+ * the round that the follower has answered, which proves that it still followed
+ * us after that round began. A follower answers a new round at once, so an
+ * answer to the present round also measures a round trip.
+ */
 static void append_reply_round(struct raft *raft, const struct raft_message *m)
 {
 	struct peer *peer = peer_meet(raft, m->from);

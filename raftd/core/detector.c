@@ -1,4 +1,7 @@
-/* A failure detector that learns what is normal. */
+/*
+ * Detects a failed leader. It learns how long the leader is normally silent,
+ * and derives a limit for the silence from that.
+ */
 #include "raftd/core/detector.h"
 
 #include <sys/param.h>
@@ -7,8 +10,8 @@
 
 #define DETECTOR_BLOCK_NS (100 * NS_PER_MS)
 /*
- * The leader's longest silence is noted for each block of DETECTOR_BLOCK_NS.
- * Only this many recent blocks count.
+ * The detector divides time into blocks of DETECTOR_BLOCK_NS, and notes the
+ * leader's longest silence in each. It remembers this many recent blocks.
  */
 #define DETECTOR_WINDOW	  300
 /*

@@ -65,7 +65,10 @@ struct fitness {
 	 * leader has not told it. */
 	uint32_t rank;
 
-	/* Hangs of this node's storaged, in any role. */
+	/*
+	 * The next three fields record when this node's storaged has hung. They
+	 * are kept whether the node leads or follows.
+	 */
 	int64_t hangs_raw_ns; /* when the host reported the latest hang */
 	int64_t hung_ns;      /* length of the longest recent finished hang */
 	int64_t hung_raw_ns;  /* hung_ns fades from this time on */
@@ -77,8 +80,12 @@ struct fitness {
 	 */
 	int64_t pause_ns;	 /* the length of the pause */
 	int64_t paused_raw_ns;	 /* the end of the pause */
-	/* The length of the pause that starts with the hand-over now under way;
-	 * 0 if that hand-over starts no pause. */
+	/*
+	 * After a hand-over of leadership that is not urgent, further such
+	 * hand-overs pause for a while. This is the length of that pause for
+	 * the hand-over now under way, and is sent to the successor. It is 0 if
+	 * the hand-over starts no pause.
+	 */
 	int64_t passed_pause_ns;
 
 	/*
@@ -140,14 +147,20 @@ void fitness_pause(struct raft *raft, int64_t pause_ns);
 int64_t fitness_disk_ns(const struct raft *raft);
 int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position);
 
-/* Call it when a hand-over has failed. Returns true if this node keeps leading
- * and tries again soon. Returns false if it must step down, because its bad
- * links may never let a hand-over through. */
+/*
+ * Call it when a hand-over of leadership has failed. Returns true if this node
+ * keeps leading, and tries again soon. Returns false if it must step down
+ * instead, because its network links are so bad that a hand-over may never
+ * succeed.
+ */
 bool fitness_kept(struct raft *raft);
 
-/* Call it when no leader is heard. Returns true if this node leaves the
- * election to nodes with better links. It holds back only for a while, because
- * its log may be the only complete one. */
+/*
+ * Call it when this node hears no leader. Returns true if the node should not
+ * stand for election yet, so that a node with better network links can win. The
+ * node holds back only for a while, because its log may be the only complete
+ * one.
+ */
 bool fitness_yields(struct raft *raft);
 
 /* The leader calls this in every step. Returns the node to hand over to now, or

@@ -23,15 +23,20 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/* A follower with a reader lease gets no new one for READERS_KEEP_UP_NS if it
- * delays a commit for READERS_LATE_NS, or is silent for READERS_SILENCE_FACTOR
- * election timeouts. The factor allows for an idle follower, which answers only
- * every third heartbeat. */
+/*
+ * A follower with a reader lease can delay commits. It gets no new lease for
+ * READERS_KEEP_UP_NS in two cases: it has delayed a commit for READERS_LATE_NS,
+ * or it was silent for READERS_SILENCE_FACTOR election timeouts. The factor
+ * allows for an idle follower, which answers only every third heartbeat.
+ */
 #define READERS_LATE_NS	       (10 * NS_PER_MS)
 #define READERS_SILENCE_FACTOR 3
 #define READERS_KEEP_UP_NS     NS_PER_SEC
-/* Stricter limits for a holder with bad links, which would soon be late
- * again. */
+/*
+ * These replace READERS_LATE_NS and READERS_KEEP_UP_NS for a follower with bad
+ * network links. They are stricter, because such a follower would soon delay
+ * commits again.
+ */
 #define READERS_BAD_LATE_NS    NS_PER_MS
 #define READERS_BAD_KEEP_UP_NS (30 * NS_PER_SEC)
 

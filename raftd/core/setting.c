@@ -22,8 +22,11 @@
 
 /* ---- the lease setting in the log ---- */
 
-/* Returns the lease setting and the hand-over records as of `index`, which must
- * not be below the snapshot's index. */
+/*
+ * Returns the lease duration and the records of leadership changes (hand-overs)
+ * that are in force at the log entry `index`. The index must not be below the
+ * snapshot's index.
+ */
 static struct raft_window look_up(const struct raft *raft, uint64_t index)
 {
 	struct raft_window window = raft->window_base;

@@ -20,9 +20,10 @@ struct freed {
 };
 
 /*
- * The most amounts by which one command can exceed quota limits (overdraft.h).
- * A command checks its quotas at most twice. Each check covers two limits
- * (files, bytes) in two quotas (directory, user). That gives at most 8 amounts.
+ * The size of the list in which a command records by how much it exceeds quota
+ * limits (overdraft.h). A command checks its quotas at most twice. Each check
+ * covers two limits (files, bytes) in two quotas (directory, user). That gives
+ * at most 8 amounts.
  */
 #define APPLY_DRAWS_MAX 8u
 struct apply_overdraft {
@@ -52,9 +53,9 @@ struct apply {
 	/* The time that users see; it goes into the times of inodes. */
 	int64_t file_ns;
 	/*
-	 * The time that users see is corrected gradually. This is the part of
-	 * the correction that was not yet made after the previous entry
-	 * (entrytime.h).
+	 * The part of a correction of the users' time that was still
+	 * outstanding after the previous entry. Corrections of that time are
+	 * made gradually (entrytime.h).
 	 */
 	int64_t unslewed_before_ns;
 	struct machine_result *result;
@@ -72,10 +73,10 @@ struct apply {
 	 */
 	uint32_t discard_count;
 	/*
-	 * If result->wait is MACHINE_WAIT_ROOM, these name the directory quota
-	 * and the user whose quota lack room; otherwise 0. Clients may have
-	 * reserved room in these quotas for their delegations, which must then
-	 * end.
+	 * If the command waits for room in a quota (MACHINE_WAIT_ROOM), these
+	 * name the full directory quota and the user with a full quota;
+	 * otherwise they are 0. Clients may have reserved room in these quotas
+	 * for their delegations. Those delegations must then end.
 	 */
 	uint64_t awaited_quota;
 	uint64_t awaited_uid;
@@ -91,7 +92,11 @@ struct apply {
 	 * id of the directory delegation under which the client made the change
 	 */
 	uint64_t hold;
-	uint64_t new_ino; /* the number for the inode that the part makes */
+	/*
+	 * If this command of the batch creates an inode, that inode gets this
+	 * number.
+	 */
+	uint64_t new_ino;
 	/*
 	 * True if the client has reserved room in the quotas for this command
 	 * in advance (reservations.h).

@@ -450,9 +450,10 @@ static enum rfs_err check_compact(const struct command *command)
 /*
  * Checks the numeric fields of a RELOCATE, a command of compaction. Compaction
  * works on file ranges of up to a chunk's size, and the command may cover one
- * such range and its neighbours. Its offset may lie beyond INODE_SIZE_MAX: an
- * unfinished overwrite keeps its new extents there, and a snapshot may still
- * show them.
+ * such range and its neighbours.
+ *
+ * The offset may lie beyond INODE_SIZE_MAX. An unfinished overwrite keeps its
+ * new extents at such offsets, and a snapshot may still have those extents.
  */
 static bool relocation_is_in_range(const struct command *command)
 {

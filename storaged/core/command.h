@@ -78,8 +78,8 @@
 #define COMMAND_VERSION_FILETIME  12u /* SHIFT_TIME */
 #define COMMAND_VERSION_STEER	  15u /* STEER_TIME */
 /*
- * This format added command.prunes. If that field is set, this version byte
- * precedes the command's ordinary encoding.
+ * This format added the field command.prunes. A command with that field set is
+ * encoded as this version byte, followed by the command's ordinary encoding.
  */
 #define COMMAND_VERSION_PRUNES 13u
 #define COMMAND_VERSION_LEASED	    14u /* HOLD_LEASED */
@@ -184,9 +184,10 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 #define COMMAND_VERSION_KEEP_ALIVE 23u
 
 /*
- * This format added two kinds of STEER_TIME command. One changes the rate of
- * cluster time at once (FILETIME_TURN). The other sets a rate correction
- * outside the normal range around 0 (band 0 of common/filetime.h).
+ * This format added two kinds of STEER_TIME command (common/filetime.h). One
+ * changes the rate of cluster time at once (FILETIME_TURN). The other sets a
+ * large correction of that rate, outside the normal range that filetime.h calls
+ * band 0.
  */
 #define COMMAND_VERSION_TURN 23u
 
@@ -287,15 +288,17 @@ enum command_op {
 	 * (orphan_acks.h).
 	 */
 	/*
-	 * [target: log index] The session declares that it has checked all
-	 * files that lost their last name up to this index, and has pinned
-	 * those that it has open. No seq. INVALID: the index is not applied
-	 * yet, or the session is not from OPEN_KEEPER.
+	 * [target: log index] The client confirms that it has seen all removals
+	 * of files up to this index. It has already sent OPEN (a pin) for each
+	 * of those files that it still has open. No seq. INVALID: the index is
+	 * not applied yet, or OPEN_KEEPER did not open the session.
 	 */
 	COMMAND_SETTLE = 46,
 	/*
-	 * Open a session, with the fields of OPEN_SESSION. This session does
-	 * not pin the files that it opens, and sends SETTLE instead.
+	 * Open a session, with the fields of OPEN_SESSION. The client of such a
+	 * session does not tell the cluster each time that it opens a file. It
+	 * pins an open file only when the file loses its last name, and then
+	 * sends SETTLE.
 	 */
 	COMMAND_OPEN_KEEPER = 47,
 
@@ -337,10 +340,11 @@ enum command_op {
 	COMMAND_SECRET = 52,
 	/*
 	 * [target: an epoch of the clock, offset: the wanted shift in ns,
-	 * signed, flags: STEP_BACK] Change the offset between log timestamps
-	 * and the time that users see (common/filetime.h). The clocks were
-	 * measured in the epoch `target`; the answer is STALE if the entry is
-	 * in another epoch. No session, no seq.
+	 * signed, flags: STEP_BACK] Set the "shift", which converts log
+	 * timestamps to the time that users see (common/filetime.h). The
+	 * proposer has measured that shift in the epoch (leader's term)
+	 * `target`. If the entry is in another epoch, the answer is STALE. No
+	 * session, no seq.
 	 */
 	COMMAND_SHIFT_TIME = 53,
 	/*
@@ -440,12 +444,14 @@ enum command_op {
 	 */
 	COMMAND_HOLD_RECALL = 73,
 	/*
-	 * [] Proposed when the cluster is full, so that users can delete files.
-	 * If the cluster has taken a delegation away by force, changes of its
-	 * inodes normally wait for its client's unsent changes (guards.h). This
-	 * op marks each delegation that causes such waits now. UNLINK and RMDIR
-	 * do not wait for a marked delegation. The mark ends when the client's
-	 * next change arrives. No session, no seq.
+	 * [] Let users delete files when the cluster is full. No session, no
+	 * seq.
+	 *
+	 * When the cluster has taken a delegation away by force, its client may
+	 * still have unsent changes. Other sessions must wait for those before
+	 * they change the same inodes (guards.h). This op marks each delegation
+	 * that causes such waits now. UNLINK and RMDIR do not wait for a marked
+	 * delegation. The mark ends when the client's next change arrives.
 	 */
 	COMMAND_ADMIT_REMOVALS = 220,
 	/* [target: delegation, offset: the number of a quota, or with
@@ -540,13 +546,15 @@ enum command_op {
 	 */
 	COMMAND_FORGET = 222,
 	/*
-	 * [offset: a timestamp; data: items, each the timestamps of three kept
-	 * past states] Drop past states early. This works only if
-	 * DEFAULT_WINDOW, not SET_WINDOW, has set the period for keeping them.
-	 * The middle state of an item is dropped if the outer two are still its
-	 * neighbours. 0 stands for the left neighbour of the oldest state. All
-	 * states before `offset` are dropped too -> value = how many items were
-	 * done. No session, no seq.
+	 * [offset: a timestamp; data: a list of items] Drop kept past states
+	 * early -> value = how many items were done. No session, no seq.
+	 *
+	 * An item has three timestamps: of the previous state, of the state to
+	 * drop, and of the next state. The first is 0 if there is no previous
+	 * state. The state is dropped only if the other two are still its
+	 * neighbours. All states before `offset` are dropped too. The op works
+	 * only if DEFAULT_WINDOW, not SET_WINDOW, has set the period for
+	 * keeping states.
 	 */
 	COMMAND_THIN_WINDOW = 223,
 	/*
@@ -569,10 +577,10 @@ enum command_op {
 	/*
 	 * [target: a file's extent map, offset, length, command_after_ns(),
 	 * sources: ranges of old chunks, sorted by chunk and chunk_offset,
-	 * content: one chunk with a copy of those ranges] Like COMPACT, but
-	 * also points old extents at the copy, which only snapshots or other
-	 * past states use (relocate.h) -> value = the copy's size, if any
-	 * extent uses it. No session, no seq.
+	 * content: one chunk with a copy of those ranges] Point the file's
+	 * extents at the copy, like COMPACT. This op also changes the extents
+	 * that only snapshots or other past states use (relocate.h) -> value =
+	 * the copy's size, if any extent uses it. No session, no seq.
 	 */
 	COMMAND_RELOCATE = 180,
 	/*
@@ -588,9 +596,9 @@ enum command_op {
 	 */
 	COMMAND_DATE_MOMENTS = 125,
 	/*
-	 * [] Has the effect of DATE_MOMENTS. From this entry on, snapshots and
-	 * other kept states also keep the limits of directory quotas. No
-	 * session, no seq.
+	 * [] From this entry on, snapshots and other kept past states include
+	 * the limits of directory quotas. The op also does what DATE_MOMENTS
+	 * does. No session, no seq.
 	 */
 	COMMAND_KEEP_QUOTAS = 195,
 
@@ -598,12 +606,18 @@ enum command_op {
 	 * The next ops let hosts join as nodes or remote clients, and remove
 	 * clients (invitations.h). No session, no seq.
 	 */
-	/* [name: a client's name, or empty to invite a node; data: the
+	/*
+	 * [name: a client's name, or empty to invite a node; data: the
 	 * invitation's key, then a client's rights; lease_ns: the invitation's
-	 * lifetime] EXIST FULL */
+	 * lifetime] Make an invitation, with which one host can join. Errors:
+	 * EXIST, FULL.
+	 */
 	COMMAND_INVITE = 130,
-	/* [data: the invitation's key, then the host's key; node: the new
-	 * node's id, or 0 for a client] NOENT STALE DENIED EXIST */
+	/*
+	 * [data: the invitation's key, then the host's key; node: the new
+	 * node's id, or 0 for a client] Use up an invitation for the host that
+	 * joins. Errors: NOENT, STALE, DENIED, EXIST.
+	 */
 	COMMAND_REDEEM = 131,
 	/*
 	 * [name: a client's name, or empty; target: a log index] With a name,
@@ -643,8 +657,10 @@ enum command_op {
 	 */
 	COMMAND_OWN = 170,
 
-	/* Descriptions of clients and their processes, only for people to read:
-	 * notes.h, profiles.h. No seq. */
+	/*
+	 * The next ops record which clients and processes use files (notes.h,
+	 * profiles.h). These descriptions are only for people to read. No seq.
+	 */
 	/*
 	 * [data: for each file its inode u64, a length u32 and its note;
 	 * target: the CALL_SESSIONS that this answers, or 0] Store notes, in
@@ -712,8 +728,9 @@ enum command_op {
 /* BATCH: its commands may change extended attributes. */
 #define COMMAND_HOLD_XATTRS (1u << 6)
 /*
- * BATCH: a command that names an expired chunk id does not end the delegation.
- * The client may send that command again.
+ * BATCH: normally a command that fails ends the delegation. With this flag, the
+ * delegation stays if the command fails because it names an expired chunk id.
+ * The client may then send that command again.
  */
 #define COMMAND_HOLD_STORED (1u << 7)
 /* For WRITE, WRITE_SET, WRITE_RANGES and BATCH: the command may exceed quotas
@@ -741,8 +758,9 @@ enum command_op {
 
 /*
  * Optional features of a directory delegation, which a HOLD requests. A command
- * that has one trait also has all traits above it in this list. The cluster's
- * version and the abilities of the client decide which traits a command gets.
+ * that has one trait also has all traits that are listed before it. The
+ * cluster's version and the abilities of the client decide which traits a
+ * command gets.
  */
 enum hold_trait {
 	/* The delegation lasts at least delegations_lease_ns(). */
@@ -768,14 +786,17 @@ enum hold_trait {
 	 */
 	HOLD_TREE = 1 << 3,
 	/*
-	 * While the HOLD waits for leases to end, it also asks other sessions
-	 * to return their leases of the directories that it would take next.
+	 * A HOLD may have to wait until other sessions have returned their
+	 * leases (rights to cache). With this trait, the waiting HOLD looks
+	 * ahead to the directories that it would take next. It asks for the
+	 * return of their leases too.
 	 */
 	HOLD_WALK = 1 << 4,
 	/*
-	 * After the cluster has broken the delegation, another session may
-	 * change one of its inodes. With this trait, all of the client's
-	 * remaining batches then fail.
+	 * The cluster may take the delegation away by force while the client
+	 * still has unsent changes. If another session then changes any one of
+	 * the delegation's inodes, this trait makes all of the client's
+	 * remaining batches fail.
 	 */
 	HOLD_WHOLE = 1 << 5,
 	/* The delegation records the cluster time at which it began. */
@@ -788,7 +809,10 @@ enum hold_trait {
 	HOLD_GUARDING = 1 << 7,
 };
 
-/* This trait together with all traits above it in enum hold_trait. */
+/*
+ * Returns the bit mask of this trait and of all traits that enum hold_trait
+ * lists before it.
+ */
 #define HOLD_UP_TO(trait) (2u * (trait) - 1u)
 
 /* One chunk of the data of a write. The write uses the whole chunk. */
@@ -851,8 +875,10 @@ struct command {
 	 * most `seq`. */
 	uint64_t acked_below;
 	/*
-	 * The state records each answer, for repeated commands. If this is
-	 * true, the answers below acked_below are deleted at once (sessions.h).
+	 * The cluster stores its answer to each command, so that a repeated
+	 * command gets the same answer. If this field is true, the session's
+	 * answers with a seq below acked_below are deleted at once
+	 * (sessions.h).
 	 */
 	bool prunes;
 	struct command_user user; /* set only if the op has a sequence number */
@@ -870,9 +896,10 @@ struct command {
 	 * common/locktable.h. */
 	bool linux_locks;
 	/*
-	 * LEASE: if this lease makes a writer wait, no other session gets a new
-	 * lease of the writer's inodes before that writer has had its turn
-	 * (leases.h).
+	 * LEASE: true if the lease gives way to writers. A writer is a session
+	 * that must wait for the lease to end before it can change an inode.
+	 * Until the writer has made its change, no other session gets a new
+	 * lease of that inode (leases.h).
 	 */
 	bool yields;
 	/*
@@ -925,7 +952,11 @@ struct command {
 	 * items. They ascend and do not overlap.
 	 */
 	struct bytes ranges;
-	/* Text for people, only in ops with OP_NOTED. It changes no result. */
+	/*
+	 * A note for people to read, such as which process holds a lock. Only
+	 * ops with the property OP_NOTED have one. The note never affects the
+	 * command's result.
+	 */
 	struct bytes note;
 
 	int64_t lease_ns;

@@ -237,8 +237,11 @@ static void run_once(struct apply *a)
 		overdraft_book(a);
 	if (a->effects->next_part)
 		return;
-	/* BUSY and HELD are not recorded, because they ask for another try
-	 * under the same seq. */
+	/*
+	 * The answers BUSY and HELD are not recorded. They tell the sender to
+	 * propose the command again with the same sequence number, and a
+	 * recorded answer would just be repeated.
+	 */
 	if (a->result->err != RFS_ERR_BUSY && a->result->err != RFS_ERR_HELD &&
 	    !a->kv->failed)
 		sessions_record(a, &session);

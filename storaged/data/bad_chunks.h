@@ -41,9 +41,9 @@ struct bad_chunks {
 	 */
 	struct id_spans rereading;
 	/*
-	 * True while this node has not caught up with the log. Its state may
-	 * then use chunks that all nodes have deleted since, so no chunk counts
-	 * as lost.
+	 * True while this node has not caught up with the log. Its outdated
+	 * state may refer to chunks that all nodes have rightly deleted since.
+	 * So no chunk counts as lost meanwhile.
 	 */
 	bool is_behind;
 	/*

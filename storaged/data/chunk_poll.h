@@ -44,9 +44,10 @@ struct chunk_poll {
 	uint32_t open_count;  /* answers that have not come yet */
 	uint64_t peers_index; /* the highest index that a peer has applied */
 	/*
-	 * The node is expected to apply the log up to awaited_index, which is
-	 * the value that peers_index had at awaited_raw_ns. It is stuck if that
-	 * takes more than some seconds.
+	 * These two detect that the node no longer applies the log. At
+	 * awaited_raw_ns, some peer had applied the log up to awaited_index.
+	 * This node is stuck if it does not reach that index within some
+	 * seconds.
 	 */
 	uint64_t awaited_index;
 	int64_t awaited_raw_ns;

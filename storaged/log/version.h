@@ -24,8 +24,11 @@ struct version {
 	struct submit_once raising;
 };
 
-/* Raises the version if that is due. Call it on each tick, and when entries
- * come. */
+/*
+ * On the leader, proposes a newer version (format of log commands) for the
+ * cluster once all members can apply it. Call it on each tick, and when log
+ * entries arrive.
+ */
 void version_look(struct version *version);
 
 /*

@@ -127,9 +127,10 @@ static uint32_t silent_nodes(const struct timesync *t)
 }
 
 /*
- * Returns how many nodes may be asked for the time. That is normally max_peers.
- * While a node does not answer, SYNCED needs a majority of all nodes (state.c).
- * The limit is then raised so that this majority can be asked.
+ * Returns how many nodes may be asked for the time; normally max_peers. While
+ * some node does not answer, the clock counts as SYNCED only if a majority of
+ * all nodes agrees (state.c). The result is then high enough to ask that
+ * majority.
  */
 static uint32_t places_now(const struct timesync *t)
 {
@@ -164,10 +165,10 @@ static void choose_whom(struct timesync *t, int64_t raw_ns)
 }
 
 /*
- * Marks further peers to be asked, whatever max_peers says. This node always
- * asks its relay, the node from which it gets UTC (utc.h). It searches for a
- * relay by asking all nodes in two cases: no reference confirms its UTC, or it
- * polls the public NTP servers itself.
+ * Chooses further peers to ask, beyond the limit max_peers. This node always
+ * asks its "relay", the node from which it gets UTC (utc.h). To find a relay,
+ * it asks all nodes. It does so while no reference confirms its UTC, and while
+ * it polls the public NTP servers itself.
  */
 static void choose_relays(struct timesync *t)
 {
@@ -179,10 +180,10 @@ static void choose_relays(struct timesync *t)
 }
 
 /*
- * In HOLDOVER, too few sources agree. This then repeats the request early to
- * each node whose last answer had no usable time for the current leader's
- * epoch. Such a node may have synchronised since. The wait doubles each time,
- * as it does for a node that does not answer.
+ * The clock is in HOLDOVER when too few sources agree. Some nodes may have
+ * answered without a usable time for the current leader's epoch, and may have
+ * synchronised since. This function asks those nodes again early. The wait
+ * doubles with each try, as it does for a node that does not answer.
  */
 static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 {
@@ -218,9 +219,9 @@ void timesync_asked_by(struct timesync *t, uint32_t id, bool unsynced)
 		return;
 	peer->asked_us_ns = t->clock.asof_ns;
 	/*
-	 * Our raw clock defines the peer's time, so the peer may be
-	 * unsynchronised because our clock has jumped. Only an answer of the
-	 * peer can show that, so ask it now.
+	 * The peer has no usable time, and our raw clock defines the cluster's
+	 * time. The cause may be a jump of our own clock. Only an answer from
+	 * the peer can show such a jump, so ask the peer now.
 	 */
 	if (unsynced && t->epoch.meshed && t->epoch.carried)
 		peer->schedule.next_ns =

@@ -13,19 +13,26 @@
  * round, divided by this. So the interval grows gradually. */
 #define GROWTH_PARTS 8
 /*
- * Sets the polling interval. Within ensemble_memory_s(), our clock wanders by
- * as much as the network's noise. In that time this many answers should arrive,
- * from all servers together.
+ * The number of answers, from all public servers together, that should arrive
+ * while a measurement stays useful. The polling interval follows from this.
+ * ensemble_memory_s() gives that time: the time in which our clock wanders by
+ * as much as the network's jitter.
  */
 #define MEMORY_ANSWERS 4.0
-/* With less jitter than this, one round of requests within ensemble_memory_s()
- * is enough. More rounds would gain only microseconds. */
+/*
+ * If the network's jitter is below this, the servers are polled only once in
+ * the time for which a measurement stays useful (ensemble_memory_s()). More
+ * requests would gain only microseconds.
+ */
 #define QUIET_JITTER_NS 10000.0
 /* A round is delayed at random by up to the interval divided by this, so that
  * hosts do not stay in step. */
 #define JITTER_PARTS 32
-/* After the servers have proved our bound wrong, our requests warn the other
- * nodes for this long. The time outlasts the timeouts of lost requests. */
+/*
+ * When the public servers prove this node's error bound wrong, the node puts a
+ * warning into its requests to the other nodes. It does so for this long, so
+ * that the warning also arrives if a request is lost and repeated.
+ */
 #define WARNING_NS (3 * NS_PER_SEC)
 
 bool polling_is_public_address(const uint8_t *address, size_t bytes)
@@ -135,9 +142,12 @@ bool polling_warns(const struct timesync *t, int64_t raw_ns)
 	return raw_ns < t->polling.warns_until_ns;
 }
 
-/* The node from which we take UTC (the relay) says that its bound was wrong.
- * Drop its last answer, and ask it again. Our own last interval stays, because
- * the fault may be in the relay's clock. */
+/*
+ * Handles a warning from the node that gives us UTC (the relay): its error
+ * bound was wrong. Drops the relay's last answer, and asks it again. This node
+ * keeps its own last interval of UTC, because the fault may be in the relay's
+ * clock.
+ */
 bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 {
 	struct peer *relay = state_peer(t, id);
@@ -151,9 +161,9 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 	relay->claim.valid = false;
 	schedule_hurry(&relay->schedule, raw_ns);
 	/*
-	 * Only a source that has agreed with us before may contradict our error
-	 * bound and open a dispute (dispute.h). Allow that also to the public
-	 * servers that have never answered this node.
+	 * Normally a source may contradict our error bound (dispute.h) only if
+	 * it has agreed with us before. A public server that has never answered
+	 * this node had no chance to agree, so treat it as if it had.
 	 */
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		if (t->config.peer_public[i] && t->peers[i].heard_ns == 0)

@@ -21,7 +21,10 @@
 /* The slew removes this fraction of the clock's error per second. */
 #define SLEW_SHARE    0.5
 #define FAST_SHARE    3.0
-/* The last milliseconds of a fast slew take about this many seconds more. */
+/*
+ * A fast slew slows down for the last milliseconds of the error. That adds
+ * about this many seconds to its duration.
+ */
 #define SLEW_TAIL_S   4.0
 #define LEARN_SHARE   0.125
 /* The limit for base_ppb, the rate error that comes from the kernel's rounding.
@@ -218,10 +221,13 @@ static bool pass_leap(struct sysclock *s, int64_t raw_ns)
 	return over;
 }
 
-/* Records an announced leap second for the kernel. The kernel leaps at its own
- * midnight, so it is told only if its clock is right. The sources may end the
- * announcement just before that midnight, so nothing is changed once s->leaping
- * is set. */
+/*
+ * Records an announced leap second, to pass it to the kernel. The kernel
+ * applies it at midnight by the host's clock, so it is told only if that clock
+ * is right. The time sources may withdraw the announcement just before
+ * midnight. So the record stays unchanged once the leap is under way
+ * (s->leaping).
+ */
 static void note_leap(struct sysclock *s, const struct timesync_clock *clock,
 		      int64_t raw_ns, int64_t utc_ns, int64_t away_ns)
 {
@@ -251,18 +257,21 @@ static bool needs_repair(const struct sysclock *s)
 }
 
 /*
- * Returns true if a step back must wait for a new measurement. The machine may
- * have been paused unnoticed, which leaves the time that we follow (`aim`)
- * behind. Somebody who has set the clock ahead of `aim` may then have set it
- * correctly.
+ * Returns true if a step back of the host's clock must wait for a new
+ * measurement. Somebody has set the clock ahead of the time that we follow
+ * (`aim`), and may be right. If the machine was paused unnoticed, `aim` is
+ * behind until it is measured again.
  */
 static bool may_follow_pause(const struct sysclock *s, const struct aim *aim)
 {
 	return s->away_ns < 0 && aim->measured_ns < s->start.set_ns;
 }
 
-/* Returns true if the clock must be stepped by away_ns. Also counts the updates
- * for step_limit. */
+/*
+ * Returns true if the host's clock must be stepped by away_ns, instead of being
+ * slewed. Also counts the clock's updates, because the option step_limit may
+ * allow steps only in the first few.
+ */
 static bool takes_step(struct sysclock *s, const struct aim *aim,
 		       int64_t away_ns)
 {
@@ -499,8 +508,11 @@ int64_t sysclock_pace_ppb(const struct sysclock *s)
 
 void sysclock_kernel_rate(int64_t rate_ppb, int64_t *tick, int64_t *freq)
 {
-	/* Change the tick only for rates that come near the frequency's limit
-	 * of 500 ppm. */
+	/*
+	 * The kernel has two settings for the clock's rate: a fine frequency,
+	 * limited to 500 ppm, and the coarse length of a tick. Change the tick
+	 * only if the rate comes near that limit.
+	 */
 	int64_t ticks = 0;
 
 	if (llabs(rate_ppb) > 4 * TICK_PPB)

@@ -72,12 +72,16 @@ struct timesync_clock {
 	enum timesync_leap leap;
 	/* Counts the steps back of UTC. Readers see them as disruptions. */
 	uint32_t steps_back;
-	/* The error that distant sources state for their own time. A clock is
-	 * normally unusable once its bound exceeds 1 s; this value raises that
-	 * limit. */
+	/*
+	 * The error that distant time sources state for their own time. A clock
+	 * is normally unusable once its error bound exceeds 1 s. That limit is
+	 * raised to allow for this error.
+	 */
 	int64_t far_ns;
-	/* The error to tell NTP clients (core/dispersion.h); if it is 0, they
-	 * are told the bound. */
+	/*
+	 * The error that is reported to NTP clients (core/dispersion.h). If it
+	 * is 0, they get bound_ns instead.
+	 */
 	int64_t stated_ns;
 	/* The parts of bound_ns; they add up to it. */
 	int64_t part_delay_ns;	    /* half the round trip */
@@ -130,19 +134,27 @@ struct timesync_exchange {
 enum timesync_event_type {
 	TIMESYNC_EV_TICK,	/* the deadline has passed */
 	TIMESYNC_EV_REPLY,	/* an authenticated answer to our request */
-	/* Repeats the last REPLY's exchange, with a later and more exact
-	 * departure time of the answer (T3). It comes just before the next
-	 * REPLY. */
+	/*
+	 * The peer has reported a later and more exact departure time (T3) for
+	 * its last answer. The event repeats that answer's exchange with the
+	 * new T3. It comes just before the next REPLY.
+	 */
 	TIMESYNC_EV_REFINED,
-	/* Like REFINED, but right after its own REPLY. The result is published
-	 * at once. */
+	/*
+	 * A follow-up packet has given a more exact departure time (T3) for the
+	 * REPLY just before it. It is handled like REFINED, but the result is
+	 * published at once.
+	 */
 	TIMESYNC_EV_FOLLOW_UP,
 	/* The node has become busy or idle. While it is busy, the tighter
 	 * target busy_bound_ns applies. */
 	TIMESYNC_EV_DEMAND,
-	/* An exchange that the peer began: T2 and T3 are on our raw clock, T1
-	 * and T4 on the peer's. It comes just before the REPLY that reported
-	 * it. */
+	/*
+	 * The peer has asked us for the time earlier, and now reports the
+	 * stamps of that exchange. T2 and T3 are on our raw clock, and T1 and
+	 * T4 on the peer's. The event comes just before the REPLY that carried
+	 * the report.
+	 */
 	TIMESYNC_EV_SERVED,
 	TIMESYNC_EV_TIMEOUT,	/* no answer within config.timeout_ns */
 	/*
@@ -153,8 +165,11 @@ enum timesync_event_type {
 	TIMESYNC_EV_DISRUPTION,
 	/* Ask all peers now, because their last answers are outdated. */
 	TIMESYNC_EV_HURRY,
-	/* Turns the polling of all nodes on or off, whatever max_peers says.
-	 * Standalone nodes need all answers to choose their leader. */
+	/*
+	 * Turns on or off a mode in which all nodes are polled, regardless of
+	 * max_peers. Nodes that run without Raft need all answers to choose
+	 * their leader.
+	 */
 	TIMESYNC_EV_ASK_ALL,
 };
 
@@ -176,8 +191,10 @@ struct timesync_event {
 			/* True if this node is the leader. Only then are
 			 * anchor_raw_ns and anchor_ts_ns used. */
 			bool self;
-			/* True if standalone nodes chose the leader, without
-			 * Raft (core/carrier.h). */
+			/*
+			 * True if the nodes run without Raft, and have chosen
+			 * the leader by themselves (core/carrier.h).
+			 */
 			bool meshed;
 			int64_t anchor_raw_ns;
 			int64_t anchor_ts_ns;
@@ -189,7 +206,11 @@ struct timesync_effects {
 	/* The ids of the peers to which a request must be sent now. */
 	uint32_t ask[TIMESYNC_PEERS_MAX];
 	uint32_t ask_count;
-	bool publish; /* The clock has changed, so the page must be written. */
+	/*
+	 * True if the clock has changed, so the caller must write it to the
+	 * shared clock page.
+	 */
+	bool publish;
 	struct timesync_clock clock;
 	int64_t deadline_ns; /* Raw time of the next TICK; always set. */
 };
@@ -231,8 +252,10 @@ struct timesync_config {
 	/* How far a clock's rate may be from its measured mean; 0 means
 	 * max_rate_ppb. */
 	uint32_t growth_ppb;
-	/* True if leases use this clock. Its bound then grows by at least
-	 * max_rate_ppb. */
+	/*
+	 * True if Raft's leases rely on this clock. The error bound then grows
+	 * at max_rate_ppb, even if growth_ppb is smaller.
+	 */
 	bool has_leases;
 	uint32_t max_slew_ppb;
 	/* The limit for the sum of all slews in an hour. */
@@ -330,7 +353,10 @@ struct timesync_peer_view {
 	bool truechimer;
 	/* The peer is among the max_peers that are asked at present. */
 	bool chosen;
-	/* The peer is a public server that another node asks for this node. */
+	/*
+	 * The peer is a public server, and this node does not poll it. Another
+	 * node polls it for the whole cluster.
+	 */
 	bool shared;
 	/* The peer's time minus our published time; 0 unless `claims` is
 	 * set. */
@@ -340,7 +366,10 @@ struct timesync_peer_view {
 	int32_t drift_ppb;
 	int64_t last_heard_ns; /* raw time of the last answer; 0 if none */
 	uint64_t asked, answered, timeouts, rejected;
-	/* Counts the exchanges for which a more exact T3 arrived later. */
+	/*
+	 * Counts the answers for which the peer later sent a more exact
+	 * departure time (T3).
+	 */
 	uint64_t refined;
 	/* Counts the exchanges that the peer began and then reported to us. */
 	uint64_t served;
@@ -352,18 +381,27 @@ struct timesync_peer_view {
 	/* TCP's shortest round trip to the peer; 0 if it is unknown or too old.
 	 */
 	int64_t tcp_rtt_ns;
-	/* How wrong the estimate may be if somebody delays only time packets; 0
-	 * if TCP is about as slow. */
+	/*
+	 * How far the estimate may be off if an attacker delays only the time
+	 * packets. It is 0 if their round trip is about as long as TCP's, which
+	 * shows no such attack.
+	 */
 	int64_t doubt_ns;
 	uint64_t doubted; /* counts exchanges far slower than TCP */
-	/* Several exchanges in a row were far slower than TCP. */
+	/*
+	 * True if several exchanges in a row had a far longer round trip than
+	 * TCP has to this peer. Somebody may be delaying the time packets.
+	 */
 	bool doubtful_path;
 	bool drifting; /* drift_ppb is beyond drift_threshold */
 	/* Counts the answers that did not fit the peer's earlier ones. */
 	uint64_t contradictions;
 	/* The number of exchanges on which the estimate rests. */
 	uint32_t points;
-	/* The time from the oldest of those exchanges to the newest. */
+	/*
+	 * The time from the oldest to the newest exchange on which the estimate
+	 * rests.
+	 */
 	int64_t span_ns;
 	uint32_t skew_ppb; /* one sigma of drift_ppb */
 	bool claims;
@@ -378,9 +416,11 @@ struct timesync_peer_view {
 uint32_t timesync_peers(const struct timesync *timesync,
 			struct timesync_peer_view views[TIMESYNC_PEERS_MAX]);
 
-/* spent_ns is the sum of the published clock's corrections in the last hour, at
- * most config.max_correction_ns. held_back counts the slews that this limit has
- * cut. */
+/*
+ * Statistics on the corrections of the published clock. spent_ns is their sum
+ * in the last hour, which config.max_correction_ns limits. held_back counts the
+ * slews that were reduced because of that limit.
+ */
 struct timesync_corrections {
 	int64_t spent_ns;
 	uint64_t held_back;

@@ -26,7 +26,10 @@ struct followers;
 
 struct followers_host {
 	void *ctx;
-	/* The clock to tell others; borrowed until the next call. */
+	/*
+	 * Returns the clock that this host sends to its followers. The result
+	 * is borrowed until the next call.
+	 */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
 	/*

@@ -28,8 +28,11 @@
 #include "timesyncd/core/follower.h"
 #include "timesyncd/net/packet.h"
 
-/* A packet must fit into struct udp_datagram together with the kernel's
- * headers, which come with a departure stamp. */
+/*
+ * The size of a packet. The kernel reports a departure stamp together with a
+ * copy of the sent packet and its network headers. All that must fit into
+ * struct udp_datagram.
+ */
 #define TIERPACKET_BYTES	 448u
 #define TIERPACKET_REFUSAL_BYTES TIMEPACKET_BODY_AT
 #define TIERPACKET_BODY_MAX                                                    \

@@ -84,9 +84,10 @@ void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
 struct maker_share {
 	struct raftfs_copy copy;
 	/*
-	 * The ctime that the restored source file had when it became accessible
-	 * to other users; 0 if it is not accessible to them. If the file's
-	 * ctime differs now, somebody has changed the file since.
+	 * The ctime that the restored source file had when other users got
+	 * access to it; 0 if they have no access. A different ctime now means
+	 * that somebody has changed the file, so it may no longer have the
+	 * backup's content.
 	 */
 	int64_t exposed_ns;
 };

@@ -20,7 +20,7 @@ enum restore_stage {
 	RESTORE_EMPTY,
 	RESTORE_FILLING,
 	RESTORE_WHOLE,	 /* all entries of the directory were restored */
-	/* all entries were restored, except some that cannot be */
+	/* The restore has finished, but some entries could not be restored. */
 	RESTORE_PARTIAL,
 };
 
@@ -55,8 +55,11 @@ struct restore_target {
  */
 bool restore_target_is_unfinished(const struct restore_target *target);
 
-/* Returns true, and prints a message, if the backup has saved this directory
- * while a restore was filling it. `backups` may be NULL. */
+/*
+ * Returns true, and prints a message, if this directory is incomplete in the
+ * backup. That is so if an earlier restore was still filling it when the backup
+ * was made. `backups` may be NULL.
+ */
 bool restore_target_say_saved_unfinished(const struct manifest_entry *dir,
 					 const struct backup_list *backups);
 
@@ -76,7 +79,8 @@ RFS_MUST_USE int restore_target_filled(const struct restore_target *target,
 				       bool is_whole);
 /*
  * Removes the extended attribute that marks the directory as being restored.
- * The attribute stays if the directory had one in the backup (`saved`).
+ * `saved` is the directory's entry in the backup. If that entry has such a mark
+ * itself, the attribute stays.
  */
 RFS_MUST_USE int restore_target_end(const struct restore_target *target,
 				    const struct manifest_entry *saved);

@@ -19,8 +19,9 @@
 #define ROLLBACK_SKIPPED RFS_ERR_NOT_WHOLE
 
 /*
- * The caller's rights, and what an undo could bring back. With a zeroed struct,
- * every check passes.
+ * The facts from which the checks decide whether a restore could be undone: the
+ * caller's rights, and the tree as saved before the restore. With a zeroed
+ * struct, every check passes.
  */
 struct rollback_guard {
 	bool is_user;	   /* the node does not treat the caller as root */

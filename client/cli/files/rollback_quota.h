@@ -26,9 +26,9 @@ RFS_MUST_USE enum rfs_err rollback_quota_begin(const struct handle *then,
 					       struct raftfs_quota *due);
 
 /*
- * When a restore is undone, removes a quota that the directory did not have
- * before that restore. The restore may have set the quota, and the earlier
- * files need not fit into it.
+ * Call it when a restore is undone. The restore may have given the directory a
+ * quota, into which the earlier files need not fit. So this removes the quota
+ * if the directory had none before the restore.
  */
 RFS_MUST_USE enum rfs_err rollback_quota_undo(const struct handle *then,
 					      const struct handle *now);

@@ -26,7 +26,10 @@
 #include "client/mount/core/holders.h"
 #include "client/mount/core/losses_copy.h"
 
-/* This environment variable names the descriptor of the file. */
+/*
+ * This environment variable has the descriptor of the memory file that holds
+ * the mount's state.
+ */
 #define MOUNTSTATE_VARIABLE "RAFTFS_MOUNT_STATE"
 #define MOUNTSTATE_VERSION  1u
 /*
@@ -99,9 +102,9 @@ struct mountstate_change {
 	 * will do. */
 	struct checked_word fence;
 	/*
-	 * One command to the cluster can carry several changes. This is the
-	 * `serial` of the first change in the command that carried this one; 0
-	 * if this change was never sent.
+	 * The `serial` of the first change in the command that has sent this
+	 * change to the cluster; one command can carry several changes. 0 if
+	 * this change was never sent.
 	 */
 	struct checked_word sent_with;
 	/*
@@ -126,20 +129,24 @@ struct mountstate_open {
 	uint64_t told_by_fsync;
 	uint64_t told_by_close;
 	/*
-	 * A copy of loss_cursor.count: the mount's count of lost writes when
-	 * `stop` was last updated.
+	 * How many losses of written data the mount had counted when the field
+	 * `stop` was last updated. It is a copy of loss_cursor.count.
 	 */
 	_Atomic uint64_t loss_count;
 	uint32_t flags; /* the flags of open(2) */
 	uint8_t is_dir;
 	/*
-	 * Copies from struct loss_cursor. inherits_loss says that the next
-	 * fsync must fail, because written data was lost. `stop` is the error
-	 * with which every call on this description fails, or 0.
+	 * These two are copies from struct loss_cursor, and matter after
+	 * written data was lost. If inherits_loss is set, the next fsync on
+	 * this open file must fail. If `stop` is not 0, every call on this open
+	 * file fails with that error.
 	 */
 	_Atomic uint8_t inherits_loss;
 	_Atomic uint8_t stop;
-	/* The description uses FUSE's direct_io, with or without O_DIRECT. */
+	/*
+	 * True if this open file uses FUSE's direct_io, whether or not the
+	 * program gave O_DIRECT.
+	 */
 	uint8_t is_direct;
 	union {
 		/*
@@ -198,8 +205,11 @@ struct mountstate_lock {
 /* Extends the mountstate_lock that has the same array index. These fields are
  * only shown to users. */
 struct mountstate_locker {
-	/* The low bits of the lock's generation. If they differ, the other
-	 * fields are not valid. */
+	/*
+	 * The low bits of the generation in the matching mountstate_lock. If
+	 * the two do not match, this record is outdated and its other fields
+	 * are not valid.
+	 */
 	uint32_t generation;
 	uint32_t uid;
 	/* When the lock was taken, by caller_now_sec(); 0 if unknown. */
@@ -231,7 +241,11 @@ struct mountstate_inode {
 struct mountstate_note {
 	_Atomic uint64_t owner;
 	uint32_t next;	/* index of the next part plus 1; 0 in the last part */
-	uint32_t bytes; /* the length of this part and all later parts */
+	/*
+	 * The number of bytes in this part of the note and in all its later
+	 * parts.
+	 */
+	uint32_t bytes;
 	uint8_t kind;
 	uint8_t is_first;
 	uint8_t is_adopted; /* valid in the present process only */
@@ -243,8 +257,9 @@ struct mountstate_note {
 struct mountstate_generation {
 	_Atomic uint64_t ino;
 	/*
-	 * Open-file handles up to this number were opened before the inode got
-	 * its present FUSE generation number.
+	 * The highest handle number that was given out before the inode got its
+	 * present FUSE generation number. Open files with a handle up to this
+	 * one belong to an earlier generation.
 	 */
 	uint64_t last_earlier_handle;
 	uint32_t generation;
@@ -262,7 +277,10 @@ struct mountstate_generation {
  * (file/unsent.h). This struct records the progress of that.
  */
 struct mountstate_unsent {
-	/* The errno of the last attempt; 0 if no attempt has failed. */
+	/*
+	 * The errno of the last attempt to save the files; 0 if no attempt has
+	 * failed.
+	 */
 	_Atomic int32_t eno;
 	_Atomic uint8_t is_saved;
 	/*
@@ -270,15 +288,17 @@ struct mountstate_unsent {
 	 * place where creating it has failed.
 	 */
 	_Atomic uint8_t has_dir;
-	/* Some changes are missing, because their copies were damaged or found
-	 * no room. */
+	/*
+	 * True if the saved files lack some changes. The mount's copies of
+	 * those changes were damaged, or there was no room for them.
+	 */
 	_Atomic uint8_t lacks_changes;
 	uint8_t spare;
 	char dir[256];
 	/*
-	 * heard_ns is the cluster's time, as in file timestamps, of its latest
-	 * answer. contact_ns is the value that heard_ns had when changes began
-	 * to wait unsent (saved_changes.h).
+	 * heard_ns is the time of the cluster's latest answer, by the clock
+	 * that dates files. contact_ns is a copy of heard_ns, taken when the
+	 * mount began to have unsent changes (saved_changes.h).
 	 */
 	_Atomic int64_t heard_ns;
 	_Atomic int64_t contact_ns;
@@ -309,7 +329,10 @@ struct mountstate_head {
 	 * never used. */
 	_Atomic uint32_t used[16];
 
-	/* The last process has committed everything, and saved its session. */
+	/*
+	 * True if the mount's previous process has ended in good order: it has
+	 * committed all changes and saved its session.
+	 */
 	_Atomic uint32_t is_handed_over;
 	_Atomic int32_t server_pid;
 	_Atomic int32_t watcher_pid;
@@ -325,7 +348,10 @@ struct mountstate_head {
 	/* The mount no longer runs under its original process id. */
 	uint8_t has_restarted;
 	uint8_t is_anonymous;
-	/* A new program is starting, and has not taken over yet. */
+	/*
+	 * True during an upgrade, while the new program starts and has not yet
+	 * taken over the mount.
+	 */
 	uint8_t is_upgrading;
 	/* The raw times of recent crashes, the latest first. */
 	int64_t crash_raw_ns[MOUNTSTATE_CRASHES_MAX];
@@ -446,12 +472,18 @@ RFS_MUST_USE enum rfs_err mountstate_attach(void);
 /* For tests: the next call of mountstate_attach() acts as in a new process. */
 void mountstate_detach(void);
 
-/* Finds the records that are free. Only the process that serves calls it. */
+/*
+ * Scans the shared state for free records, so that mountstate_take() can reuse
+ * them. Only the process that serves the mount's requests calls it.
+ */
 void mountstate_resume(void);
 
-/* Allocates a record that is all zero. The caller must set its first word last.
- * Returns NULL if there is no state or no room. This function and
- * mountstate_give() are thread-safe. */
+/*
+ * Allocates a record of this kind, filled with zeros. The caller must set the
+ * record's first word last, because that makes the record valid. Returns NULL
+ * if there is no shared state, or no room in it. This function and
+ * mountstate_give() are thread-safe.
+ */
 void *mountstate_take(enum mountstate_kind kind);
 /* Frees a record. `record` may be NULL. */
 void mountstate_give(enum mountstate_kind kind, void *record);

@@ -65,14 +65,14 @@ bool saved_changes_exist(void);
 /* --- the last contact with the cluster before the saved changes (P8) --- */
 
 /*
- * Records that an answer has shown the cluster's file time (its clock for
- * timestamps of files) to be at least file_ns. The highest such time is kept.
- * When a change is saved while no other saved change exists, that time becomes
- * the result of saved_changes_contact_ns().
+ * Call it when an answer shows that the cluster's clock for file timestamps has
+ * reached at least file_ns. The module keeps the highest such time. When the
+ * first unsent change is saved, that time becomes the result of
+ * saved_changes_contact_ns().
  *
  * is_present says that file_ns is the time of the answer itself. If the kept
- * time is then over a second higher, the cluster's date was set back, and
- * file_ns replaces the kept time.
+ * time is then more than a second higher, the cluster's date was set back.
+ * file_ns then replaces the kept time.
  */
 void saved_changes_hear(int64_t file_ns, bool is_present);
 

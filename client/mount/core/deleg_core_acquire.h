@@ -27,8 +27,10 @@ struct deleg_core_heat {
 	 * changes to one inode counts only once. */
 	uint64_t last_ino;
 	uint32_t changes;
-	/* The directory was refused for having more names than this; 0 if it
-	 * was not. */
+	/*
+	 * If the directory was refused for having too many names: the limit on
+	 * names that it exceeded. Otherwise 0.
+	 */
 	uint32_t refused_names;
 	uint8_t refusals;
 };

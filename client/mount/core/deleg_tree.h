@@ -74,8 +74,11 @@ void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
-/* Returns the unique number of the file's present adoption; 0 if the file is
- * not adopted. */
+/*
+ * A file is "adopted" while the tree has a copy of its attributes from the
+ * cluster. Each adoption gets a unique number. Returns that number, or 0 if the
+ * file is not adopted.
+ */
 uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
 /*
@@ -104,8 +107,11 @@ bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
  */
 void deleg_tree_disown_linked(struct deleg_tree *tree);
 
-/* Returns the file that should be adopted before this command; 0 if there is
- * none. */
+/*
+ * Returns the file that should be adopted before this command; 0 if there is
+ * none. To adopt a file is to copy its attributes from the cluster, so that it
+ * can be changed locally.
+ */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command);
 
@@ -124,9 +130,12 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 					 const struct command *command,
 					 uint64_t *dir);
 
-/* Call before deleg_tree_do(). Returns true if the delegation must first
- * reserve *lack in a quota. Pass the value in the cluster's answer to
- * deleg_tree_add_room(). */
+/*
+ * Call it before deleg_tree_do(). Returns true if the command needs more room
+ * in a quota than the delegation has reserved. The caller must then ask the
+ * cluster to reserve *lack, and pass the `value` of the answer to
+ * deleg_tree_add_room().
+ */
 bool deleg_tree_lacks_room(struct deleg_tree *tree,
 			   const struct command *command,
 			   struct reservation *lack);
@@ -139,7 +148,8 @@ void deleg_tree_add_room(struct deleg_tree *tree,
  * NULL, `attr` receives the attributes of the changed or new inode. */
 struct deleg_tree_change {
 	const struct command *command;
-	uint64_t new_ino; /* the number for an inode that it creates */
+	/* If the command creates an inode, that inode gets this number. */
+	uint64_t new_ino;
 	int64_t ts_ns;
 	/* Called for each inode that the command changes. May be NULL. */
 	void (*changed)(void *ctx, uint64_t ino);

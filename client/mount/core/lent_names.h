@@ -51,14 +51,19 @@ struct lent_dir {
 	size_t count;
 	int64_t until_raw_ns; /* when the last of its names expires */
 
-	/* The kernel's names of this directory were last known to be right at
-	 * this value of the event counter lessee.tick, and at this version of
-	 * the directory. The version is 0 if unknown. */
+	/*
+	 * These two record when the names that the kernel caches in this
+	 * directory were last known to be right. `tick` is the value that the
+	 * event counter lessee.tick had then. `version` is the directory's
+	 * version then, or 0 if unknown.
+	 */
 	uint64_t tick;
 	uint64_t version;
 	bool was_leased; /* the directory was leased at that tick */
-	/* The value of lent_names.numbers when a name that may be wrong was
-	 * last recorded. */
+	/*
+	 * Tells when the kernel last got a name in this directory that may be
+	 * wrong, as a value of the counter lent_names.numbers.
+	 */
 	uint64_t doubt_number;
 
 	/* Until this time, a GETATTR of the directory waits because this mount
@@ -67,8 +72,9 @@ struct lent_dir {
 	int64_t shut_until_raw_ns;
 	int32_t changer; /* the thread that makes that change */
 	/*
-	 * The value of the counter lent_names.numbers when the latest change of
-	 * a name through this mount set shut_until_raw_ns.
+	 * Orders this mount's latest change of a name in the directory among
+	 * other events. It is the value of the counter lent_names.numbers when
+	 * that change set shut_until_raw_ns.
 	 */
 	uint64_t change_number;
 	/* Counts the changes of names that have begun. change_number cannot do
@@ -78,7 +84,10 @@ struct lent_dir {
 	/* The number of waiting requests and running checks that refer to this
 	 * record. The record stays while there are any. */
 	unsigned int users;
-	/* True while the driver checks this directory's names (a "round"). */
+	/*
+	 * True while the mount compares the names that the kernel caches in
+	 * this directory with the cluster's. One such check is a "round".
+	 */
 	bool has_round;
 };
 
@@ -170,17 +179,22 @@ RFS_MUST_USE bool lent_names_wait_anew(const struct lent_names *lent,
 				       const struct lent_dir *dir,
 				       struct lent_waiter *waiter);
 
-/* Returns the raw time at which the waiting GETATTR may be answered. It may be
- * answered earlier, at the end of a check of the names that began after its
- * arrival. */
+/*
+ * Returns the raw time until which the GETATTR must wait at most. The wait ends
+ * earlier when a check of the directory's names ends, if that check began after
+ * the GETATTR arrived.
+ */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
 			       const struct lent_waiter *waiter,
 			       struct lent_now now);
 
-/* Reports that the kernel's lock of the directory was free at some time after
- * the counter lent_names.numbers had the value `numbers`. A change that began
- * before then is over. */
+/*
+ * Reports that the kernel's lock of the directory was seen to be free.
+ * `numbers` is a value that the counter lent_names.numbers had before that. The
+ * kernel holds the lock during each change of a name, so all changes that began
+ * before `numbers` are over.
+ */
 void lent_names_was_free(struct lent_dir *dir, uint64_t numbers);
 
 /* Reports that the kernel has dropped the name, and removes its record. Does
@@ -218,9 +232,12 @@ RFS_MUST_USE bool lent_names_move(struct lent_names *lent,
 				  struct lent_place from, struct lent_place to,
 				  bool exchange, int32_t changer,
 				  struct lent_now now);
-/* Call after the reply to a change of names is written. GETATTRs of `dir` then
- * wait at most LENT_NAMES_CALLER_NS longer for that change. `numbers` is
- * lent->numbers from before the reply. */
+/*
+ * Call it after writing the reply to a request that changed a name in `dir`.
+ * GETATTRs of `dir` wait for such a change, and from now on they wait at most
+ * LENT_NAMES_CALLER_NS. Pass in `numbers` the value that lent->numbers had
+ * before the reply.
+ */
 void lent_names_change_end(struct lent_names *lent, uint64_t dir,
 			   uint64_t numbers, int64_t now_raw_ns);
 

@@ -20,13 +20,16 @@
  * asked again, because other clients use the space too. */
 #define HEADROOM_VALID_NS INT64_C(100000000)
 
-/* The state for one file; all zero until the node was asked. No lock is needed:
- * if threads race, the only effect is that the node is asked twice. */
+/*
+ * What the mount knows about the free space for one file. It is all zero until
+ * the mount has asked the node. No lock is needed: if threads race, the only
+ * effect is that the node is asked twice.
+ */
 struct headroom {
 	/*
-	 * The mount counts all bytes that it has ever accepted for writing, in
-	 * write_cache_totals().taken_bytes. Writes to this file may be cached
-	 * until that count reaches this value.
+	 * Writes to this file may be cached until
+	 * write_cache_totals().taken_bytes reaches this value. That counter
+	 * sums all bytes that the mount has ever accepted for writing.
 	 */
 	_Atomic uint64_t taken_bytes_max;
 	_Atomic int64_t until_raw_ns;

@@ -33,8 +33,10 @@ void overlay_init(struct overlay *overlay, struct raftfs *fs,
 /* Returns to the cluster those file delegations that an earlier process of the
  * mount had in this session. */
 void overlay_resume(struct overlay *overlay);
-/* Stops the thread `returner`. This returns no file delegation, because the end
- * of the session does that. */
+/*
+ * Stops the thread `returner`. The mount's file delegations are not given back
+ * here, because the end of the session releases them.
+ */
 void overlay_stop(struct overlay *overlay);
 
 /* Copies the file's uncommitted data into *view, before the caller reads from

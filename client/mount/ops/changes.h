@@ -28,8 +28,9 @@ enum change_route {
 	CHANGE_ATTRIBUTES,
 	CHANGE_WRITE,	   /* made under the delegation if it is small */
 	/*
-	 * Always made by the node. The mount removes the inode from its local
-	 * copy of the delegated directories.
+	 * The mount never makes this change locally, but always sends it to the
+	 * node. It also removes the inode from its local copy of the delegated
+	 * directories.
 	 */
 	CHANGE_NODE_ONLY,
 };
@@ -69,7 +70,7 @@ struct change_kind {
 };
 
 struct change {
-	/* The FUSE operation sets this group of fields. */
+	/* The handler of the FUSE request fills in this group of fields. */
 	const struct change_kind *kind;
 	struct command command; /* make its names with bytes_of_text() */
 	struct fuse_file_info *fi;
@@ -81,10 +82,15 @@ struct change {
 	struct mount *mount;
 	struct raftfs *fs; /* makes calls on behalf of the caller */
 	struct raftfs_who who;
-	/* The open description through which the change is made. */
+	/*
+	 * The open file (open file description) through which the change is
+	 * made.
+	 */
 	struct mountstate_open *open;
-	/* For a change through a description: the calling process; 0 if
-	 * unknown. */
+	/*
+	 * If the change is made through an open file: the calling process, or 0
+	 * if it is unknown.
+	 */
 	pid_t process;
 	/* The session of the locks that the change relies on; 0 if it relies on
 	 * none. */

@@ -58,9 +58,9 @@ int64_t pass_wait_ns(const struct pass *pass, int64_t raw_ns)
 }
 
 /*
- * A pass is overdue one interval after the previous pass ended. Returns the
- * bytes per second that the pass must read to end when 90 % of that interval
- * has passed.
+ * Returns the bytes per second that a pass of the scrub must read to finish in
+ * time. The deadline is one interval after the previous pass ended. The pass
+ * aims to finish after 90 % of that interval.
  */
 static double needed_per_sec(const struct pass *pass,
 			     const struct pass_limits *limits, int64_t wall_ns)

@@ -17,13 +17,15 @@ struct hold {
 	uint64_t session;
 	bool shared; /* it is a lease: other sessions may read */
 	/*
-	 * For a lease: a command that must wait for it is recorded as a waiting
-	 * writer, which has priority over new leases (leases.h).
+	 * True if this lease gives way to writers. A command that must wait for
+	 * the lease is then recorded as a "waiting writer", and has priority
+	 * over new leases (leases.h).
 	 */
 	bool yields;
 	/*
-	 * True for a delegation of single files. It is exclusive, but is
-	 * recalled and broken as a lease is.
+	 * True for a delegation of single files, not of directories. It is
+	 * exclusive, but the cluster takes it back by the same procedure as a
+	 * lease.
 	 */
 	bool of_files;
 	/*
@@ -44,14 +46,17 @@ struct hold {
 	 */
 	bool lapses;
 	/*
-	 * From HOLD_WHOLE: after a lapse, one change by another session to any
-	 * of its inodes makes the cluster refuse all the holder's late changes.
-	 * Implies `lapses`.
+	 * Set by the trait HOLD_WHOLE; implies `lapses`. When the cluster has
+	 * taken the delegation away by force, the holder may still send its
+	 * remaining changes. If another session changes any of the delegation's
+	 * inodes first, all those changes are refused.
 	 */
 	bool is_whole;
 	/*
-	 * From HOLD_GUARDING: after a lapse, other sessions' changes to its
-	 * inodes wait for the holder's late changes. Implies is_whole.
+	 * Set by the trait HOLD_GUARDING; implies is_whole. When the cluster
+	 * has taken the delegation away by force, the holder may still send its
+	 * remaining changes. Other sessions must wait for those before they
+	 * change the delegation's inodes.
 	 */
 	bool guards;
 	bool failed;
@@ -61,7 +66,10 @@ struct hold {
 	 * 0.
 	 */
 	int64_t began_file_ns;
-	/* The inode for which the hold was recalled; 0 means the whole hold. */
+	/*
+	 * The inode that another session needs, for which the holder was asked
+	 * to return the hold; 0 if the whole hold is wanted.
+	 */
 	uint64_t wanted;
 	union {
 		/*
@@ -70,7 +78,10 @@ struct hold {
 		 * attempt.
 		 */
 		int64_t heard_ts_ns;
-		/* If `shared` or of_files: the log index of the recall. */
+		/*
+		 * The log index at which the holder was asked to return the
+		 * hold. Valid only if `shared` or of_files is set.
+		 */
 		uint64_t recall_index;
 	};
 	union {
@@ -120,9 +131,9 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 			  const struct hold_run *wanted);
 
 /*
- * A directory above a delegation is stored among the delegation's inode
- * numbers, with HOLD_PATH_BASE added (hold_paths.h). Real inode numbers are
- * smaller.
+ * A delegation also records the ancestors of its directories (hold_paths.h). An
+ * ancestor is stored among the delegation's inode numbers, as its own number
+ * plus HOLD_PATH_BASE. Real inode numbers are smaller.
  */
 #define HOLD_PATH_BASE (UINT64_C(1) << 61)
 
@@ -130,8 +141,10 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
  * above `hold`. */
 bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other);
 
-/* Returns the directory above the hold that the command would move, or 0 if it
- * moves no such directory. */
+/*
+ * Checks whether the command renames an ancestor of the delegated directories.
+ * Returns that ancestor's inode number, or 0 if the command moves no ancestor.
+ */
 uint64_t hold_records_moved_above(struct kv *kv, uint64_t hold,
 				  const struct command *command);
 

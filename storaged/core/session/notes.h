@@ -57,7 +57,11 @@ void notes_put_locker(struct apply *a);
  */
 void notes_put_pin(struct apply *a, uint64_t ino, uint32_t opens);
 
-/* Records in the session's note that a lock of this file was granted. */
+/*
+ * Call it when the session is granted a lock on this file. Records the time in
+ * the session's report (note) on the file, unless the note has such a time
+ * already.
+ */
 void notes_grant(struct apply *a, uint64_t session, uint64_t ino);
 
 /*

@@ -72,9 +72,10 @@ bool orphans_let_go(struct apply *a, uint64_t session, uint32_t *budget);
 void orphans_reap(struct apply *a, uint32_t limit);
 
 /*
- * Returns true for a KEY_UNSETTLED key, which stands for a removal that some
- * mount has not acknowledged. Then gets the removal's log index, and its
- * position in a batch (0 if none).
+ * Returns true if the key is a KEY_UNSETTLED key. Such a key stands for the
+ * removal of a file that some mount has not acknowledged. In that case, *index
+ * gets the removal's log index, and *part its position in a batch (0 if it is
+ * in none).
  */
 bool orphans_key(struct bytes key, uint64_t *index, uint64_t *part);
 

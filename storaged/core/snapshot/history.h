@@ -38,7 +38,10 @@
  */
 #define HISTORY_REAP_BUSY 32u
 #define HISTORY_REAP_IDLE 256u
-/* The same limit for an entry with COMMAND_THIN_WINDOW. */
+/*
+ * The most expired past states, and the most saved old values, that an entry
+ * with COMMAND_THIN_WINDOW clears away.
+ */
 #define HISTORY_REAP_THIN 2048u
 
 /* Returns true if this entry must run between history_begin() and
@@ -63,9 +66,9 @@ static inline bool history_is_default(const struct meta *meta)
 }
 
 /*
- * Returns true if the past state at this log time is in the default retention
- * window, or was in it before an administrator changed the window. That state
- * may also be a snapshot or an undo point.
+ * The cluster keeps recent past states by default, until an administrator sets
+ * a retention period. Returns true if the past state at this log time was made
+ * under that default. The state may also be a snapshot or an undo point.
  */
 static inline bool history_was_default(const struct meta *meta, int64_t ts_ns)
 {
@@ -91,11 +94,11 @@ enum rfs_err history_thin_window(struct apply *a);
 enum rfs_err history_undo_point(struct apply *a);
 
 /*
- * Returns true if COMMAND_THIN_WINDOW may drop this past state (moment) from
- * the middle of the retention window. Dropping a moment with a name would free
- * nothing. A moment that records a step of cluster time stays, and so does one
- * from before the clock was last set back. A search by time needs these to warn
- * the user that the clock has jumped (V6).
+ * Returns true if COMMAND_THIN_WINDOW may drop this past state (moment) before
+ * the retention period is over. A moment with a name stays, because dropping it
+ * would free nothing. A moment also stays if it records a step of cluster time,
+ * or is from before the clock was last set back. A search by time needs those
+ * moments to warn the user that the clock has jumped (V6).
  */
 static inline bool history_may_thin(const struct meta *meta,
 				    const struct moment *moment)

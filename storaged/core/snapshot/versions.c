@@ -1,9 +1,10 @@
 /*
  * Lists the earlier versions of a path, or the names that a directory has lost.
- * It follows the saved old values (undo records) of the path's names and inode,
- * or of the directory's entries. Each record leads to the last past state that
- * shows its value. The next state, or the present, tells what became of that
- * value.
+ *
+ * When a name or an inode changes, its old value is saved in an "undo record".
+ * The search reads the undo records of the path's names and inode, or of the
+ * directory's entries. Each record identifies the last past state that has the
+ * old value. The next state, or the present, shows what replaced that value.
  */
 #include "storaged/core/snapshot/versions.h"
 
@@ -207,9 +208,9 @@ static int64_t same_until_ns(struct search *s, const struct tree *tree,
 }
 
 /*
- * Returns true if a user who asks for moment->time_ns gets this very past
- * state. That can fail after a step of the clock. `next` is the following
- * state, or NULL if the caller has not loaded it.
+ * Returns true if a search for the time moment->time_ns finds this same past
+ * state. After a step of the clock, the search may find another state. `next`
+ * is the following state, or NULL if the caller has not loaded it.
  */
 static bool is_found_by_time(struct search *s, const struct moment *moment,
 			     const struct tree *next)
@@ -222,7 +223,10 @@ static bool is_found_by_time(struct search *s, const struct moment *moment,
 	    next->past.moment.time_ns > moment->time_ns &&
 	    !next->past.moment.stepped_from_ns)
 		return true;
-	/* Cluster time was set back, and will pass the moment's time again. */
+	/*
+	 * Cluster time was set back to before this past state's time. It will
+	 * reach that time again, so the time does not identify the state.
+	 */
 	if (moment->era_ns != s->meta.history.era_ns &&
 	    moment->time_ns >= history_time_ns(&s->meta))
 		return false;
@@ -332,11 +336,11 @@ static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 }
 
 /*
- * Sets the two times between which a version of a file ended. `last` is the
- * last state that shows the version, and `next` the state after it. `witness`
- * is 0, or an inode whose ctime changed when the version ended, such as the
- * directory of a deleted file. That ctime is a closer bound than the time of
- * `next`.
+ * Sets in *found the earliest and the latest time at which a version of a file
+ * may have ended. `last` is the last past state that shows the version, and
+ * `next` is the state after it. `witness` is an inode whose ctime changed when
+ * the version ended, such as the directory of a deleted file; 0 if there is
+ * none. That ctime is a closer bound than the time of `next`.
  */
 static void date_end(struct search *s, const struct tree *last,
 		     struct tree *next, uint64_t witness,
@@ -502,8 +506,11 @@ static bool offer(struct search *s, struct tree *tree, const struct tree *next,
 	return true;
 }
 
-/* Reports the version from the first snapshot in (since_ns, last_ns]. since_ns
- * comes from the client and is not trusted, so the path is resolved again. */
+/*
+ * Reports the file's version as the first snapshot in (since_ns, last_ns] shows
+ * it. The path is resolved again in that snapshot, because since_ns comes from
+ * the client and is not trusted.
+ */
 static bool offer_snapshot(struct search *s, struct bytes path,
 			   int64_t since_ns, int64_t last_ns,
 			   const struct target *target,
@@ -558,9 +565,10 @@ static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 }
 
 /*
- * Reports versions of the path until the page of results is full. The version
- * being examined began after the log time *since_ns, and the states up to
- * *done_ns have been examined. Returns true if no version is left.
+ * Reports versions of the path until the reply is full. Returns true if no
+ * version is left. The two log times are the position of the search, and are
+ * advanced. The version being examined began after *since_ns, and the past
+ * states up to *done_ns have been examined.
  */
 static bool follow_path(struct search *s, struct bytes path, int64_t *since_ns,
 			int64_t *done_ns)
@@ -649,7 +657,11 @@ struct name {
 struct walk {
 	struct search s;
 	bool deleted_only;
-	bool is_listed; /* The user can list the first directory now. */
+	/*
+	 * True if the user may list the search's top directory in the present
+	 * tree.
+	 */
+	bool is_listed;
 	uint64_t skipped_dirs;
 
 	uint32_t depth;
@@ -659,9 +671,9 @@ struct walk {
 	} levels[VERSIONS_DEPTH_MAX + 1];
 	uint64_t cookie; /* cookie of the next entry in the deepest level */
 	/*
-	 * The saved old values of the entry at `cookie` have been examined up
-	 * to this log time. NOW_NS means that those of the whole directory have
-	 * been examined.
+	 * The log time up to which the search has examined the saved old values
+	 * of the entry at `cookie`. NOW_NS once it has examined the old values
+	 * of all entries in the directory.
 	 */
 	int64_t done_ns;
 
@@ -858,10 +870,10 @@ static bool is_entry_of_file(struct kv *kv, struct bytes value)
 }
 
 /*
- * `record` is a saved old value of the directory entry at w->cookie. Returns
- * the log time up to which this entry names some file without a break, starting
- * at `record`. The result is NOW_NS if it still does, and 0 if `record` names
- * no file.
+ * Returns the log time until which the directory entry at w->cookie always
+ * named a file, though perhaps not the same one. The search starts at `record`,
+ * a saved old value of that entry. Returns NOW_NS if the entry still names a
+ * file, and 0 if `record` names none.
  *
  * An editor's save replaces the file in an entry, which is no deletion. Such
  * changes are the most frequent, and the result lets the caller skip them

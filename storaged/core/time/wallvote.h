@@ -77,10 +77,10 @@ struct wallvote_round {
 	uint32_t voter_count;
 	int64_t ts_ns; /* log time at which the round began */
 	/*
-	 * After a cold start, cluster time jumps by the guessed downtime. Until
-	 * a majority has confirmed that jump, this field has the offset from
-	 * log time to cluster time from before the jump. Otherwise it is
-	 * INT64_MAX.
+	 * The offset from log time to cluster time before an unconfirmed jump,
+	 * or INT64_MAX if there is no such jump. When the whole cluster
+	 * restarts, its time jumps forward by the guessed downtime. That jump
+	 * is unconfirmed until a majority of the nodes agrees with it.
 	 */
 	int64_t past_shift_ns;
 };
@@ -92,7 +92,10 @@ struct wallvote_verdict {
 	 * allow.
 	 */
 	struct interval most;
-	/* A step must not make that offset lower than this. */
+	/*
+	 * The lowest offset from log time to cluster time that a step of the
+	 * time may set.
+	 */
 	int64_t floor_ns;
 	/*
 	 * If cluster time is ahead of the votes by up to this much, it is
@@ -100,9 +103,9 @@ struct wallvote_verdict {
 	 */
 	int64_t slewed_ns;
 	/*
-	 * True if the date that the administrator set still overrides the
-	 * hosts' clocks. `most` then comes from those clocks, and must not be
-	 * used to correct cluster time.
+	 * True while a date that the administrator has set overrides the hosts'
+	 * clocks. The field `most` then still describes the hosts' clocks, so
+	 * it must not be used to correct cluster time.
 	 */
 	bool is_held;
 	bool confirms; /* A majority confirms that cluster time is not ahead. */

@@ -25,9 +25,12 @@ struct lock_mount_request {
 	 */
 	struct lockfile_request base;
 	uint32_t file;
-	/* Called once, with the session of the file's locks. `request` is NULL
-	 * for EINTR, and is invalid after the call. The callback must not call
-	 * this module. */
+	/*
+	 * Gets the answer to the lock request, exactly once. `session` is the
+	 * session that holds the file's locks. `request` is NULL if a signal
+	 * has interrupted the request (EINTR), and is invalid after the call.
+	 * The callback must not call this module.
+	 */
 	void (*answer)(void *ctx, const struct lockfile_request *request,
 		       uint64_t session);
 	void *ctx;

@@ -26,8 +26,8 @@ struct node_roles {
 	uint32_t data;
 	uint32_t keep_all;
 	/*
-	 * nodes that keep only data which a data node lacks, including those in
-	 * `excused`
+	 * The witnesses, including those in `excused`. A witness keeps only the
+	 * file data that a data node lacks.
 	 */
 	uint32_t witnesses;
 	uint32_t excused;
@@ -75,10 +75,10 @@ void node_roles_check(const struct node *node,
 		      const struct raft_membership *membership);
 
 /*
- * A witness asks the data nodes whether they have chunks that it wants to drop.
- * Returns true if answers to this node's last such question could still let it
- * drop chunks. A question is void after a restart of its storaged, and after a
- * change of the members.
+ * Before a witness drops chunks, it asks the data nodes whether they have them.
+ * Returns true if this node's last such question is still valid, so that the
+ * answers could make it drop chunks. A question becomes invalid when the node's
+ * storaged restarts, or when the members change.
  */
 bool node_roles_awaits_answers(const struct node *node);
 

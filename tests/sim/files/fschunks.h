@@ -52,12 +52,12 @@ struct fschunk {
 
 	/* Nodes that had a valid copy at the last inspection. */
 	uint32_t holders;
-	/* nodes that had any copy, valid or not, at that inspection */
+	/* Nodes that had any copy, valid or not, at the last inspection. */
 	uint32_t listers;
 	uint32_t decayed; /* Nodes whose copy fsdecay.h has ever damaged. */
 	/*
-	 * The voters of the membership under which a majority was found to have
-	 * the chunk; 0 until that is checked.
+	 * The cluster's voters at the time when the checker found the chunk on
+	 * a majority of them; 0 until that is checked.
 	 */
 	uint32_t voters;
 	/*
@@ -134,9 +134,10 @@ uint32_t fschunks_sound_blocks(struct fschunks *chunks,
 			       const struct fschunk *chunk, uint32_t nodes);
 
 /*
- * Returns true if a read of this file may fail. That is so if the file has ever
- * used a chunk that is lost. It is also so if the state still had a wrong hash
- * for one of the file's chunks after the log entry `index`.
+ * Returns true if a read of this file is allowed to fail. There are two cases.
+ * The file has used a chunk, at any time, that is now lost. Or the replicated
+ * state still had a wrong hash for one of the file's chunks after the log entry
+ * `index`.
  */
 bool fschunks_may_fail(const struct fschunks *chunks, uint64_t ino,
 		       uint64_t index);

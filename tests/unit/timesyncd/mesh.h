@@ -80,16 +80,16 @@ struct mesh_packet {
 	uint64_t previous_number;
 	int64_t previous_t3_ns;
 	/*
-	 * In a reply: a report of an earlier exchange in the opposite
-	 * direction, which the reply's sender began. told.peer is 0 if there is
-	 * none.
+	 * Used only in a reply. The reply's sender has earlier asked the
+	 * receiver for the time, and reports that exchange here. told.peer is 0
+	 * if there is no report.
 	 */
 	struct timesync_exchange told;
 };
 
 /*
- * A saved exchange. The server learns only afterwards when its reply really
- * left, and reports that time in its next reply.
+ * A server's record of one reply. The server learns only afterwards when the
+ * reply really left, and reports that time in its next reply.
  */
 struct mesh_told {
 	uint64_t number;
@@ -112,10 +112,15 @@ struct mesh {
 	/* broken links, as [from][to] */
 	bool cut[MESH_NODES_MAX][MESH_NODES_MAX];
 	int64_t delay_ns, jitter_ns, asymmetry_ns;
-	int64_t attack_ns; /* extra delay from index 0 to index 1 */
 	/*
-	 * A reply really leaves later than its departure timestamp (T3), by
-	 * between half of this time and all of it.
+	 * An attacker's extra delay for packets from the node at index 0 to the
+	 * node at index 1.
+	 */
+	int64_t attack_ns;
+	/*
+	 * The longest delay between a reply's departure timestamp (T3) and its
+	 * real departure. Each reply's delay lies between half of this time and
+	 * all of it.
 	 */
 	int64_t seal_ns;
 	/* The last reply that each server sent, as [server][asker]. */
@@ -132,7 +137,10 @@ struct mesh {
 	bool tcp_is_random;
 	double loss;
 	int64_t lie_ns;
-	/* If set, lying nodes tell nodes of odd index the opposite error. */
+	/*
+	 * If set, a lying node's error has the opposite sign in its answers to
+	 * nodes with an odd index.
+	 */
 	bool two_faced;
 	/* Called with each line that a core reports, and its node id. May be
 	 * NULL. */
