@@ -88,8 +88,9 @@ struct clock_tsc {
 	 */
 	int64_t error_ns;
 	/*
-	 * The reading c in the formulas is the time stamp counter shifted left
-	 * by this many bits. It is 0 for counters of 1.25 GHz and more.
+	 * The number of bits by which the time stamp counter is shifted left to
+	 * give the reading c in the formulas above. It is 0 for counters of
+	 * 1.25 GHz and more.
 	 */
 	uint64_t shift;
 };
@@ -114,13 +115,15 @@ struct clock_utc {
 #define CLOCKPAGE_UTC_EPOCH (UINT64_C(1) << 62)
 
 /*
- * A second clock that the page publishes beside its main clock. Its fields mean
- * the same as those in struct clock_sample.
+ * A second clock that a clock page publishes beside its main clock. Its fields
+ * mean the same as those in struct clock_sample.
  *
- * There are two pages. In the file clock.page, for programs, the second clock
- * is the cluster's internal time scale, which rfsclock_timeline() reads. In the
- * page for the daemons, it is a copy of the main clock of clock.page. Writers
- * before 0.12.0 leave it zero, which means UNSYNCED.
+ * A node has two clock pages. Programs read the file clock.page. Its second
+ * clock is the cluster's internal time scale, which rfsclock_timeline()
+ * returns. The daemons read the other page. Its second clock is a copy of the
+ * main clock of clock.page.
+ *
+ * Writers before 0.12.0 leave this struct zero, which means UNSYNCED.
  */
 struct clock_second {
 	enum clock_quality quality;
@@ -153,9 +156,10 @@ struct clock_date {
 	 */
 	uint32_t worth;
 	/*
-	 * Set only if timesyncd has steered the host's wall clock. It is the
-	 * date that this host would show without that steering, minus raw time.
-	 * 0 means that the wall clock still shows the host's own date.
+	 * The host's own opinion of the date, as an offset from raw time. It is
+	 * what the wall clock would show if timesyncd had not steered it. It is
+	 * 0 if timesyncd has not steered the wall clock; read the wall clock
+	 * itself then.
 	 */
 	int64_t offset_ns;
 	/* Raw time at which somebody last set the wall clock; 0 if nobody has
@@ -216,9 +220,10 @@ struct clock_sample {
 };
 
 /*
- * The mapped page. Its size never changes. A new field needs a new
- * CLOCKPAGE_VERSION, unless it takes reserved bytes and the value 0, which
- * older writers leave there, is correct for it.
+ * The layout of the clock page in shared memory. Its size never changes. A new
+ * field normally needs a new CLOCKPAGE_VERSION. The exception is a field that
+ * takes reserved bytes and for which 0 is a correct value, because older
+ * writers leave 0 there.
  */
 struct clockpage {
 	struct page_head head;

@@ -35,10 +35,11 @@ const struct config_node *
 endpoint_choose(const struct endpoint_choices *choices);
 
 /*
- * Sets this node's address and ports in *config to those of `endpoint`. If a
- * peer has the same ones in *config, the peers must have moved too. They then
- * get theirs from `written`, the content of raftfs.conf. Returns false, and
- * leaves *config unchanged, if two nodes would still share a port.
+ * Sets this node's address and ports in *config to those of `endpoint`. A peer
+ * may still have that same address and port in *config. The peers must then
+ * have moved too, so their addresses are taken from `written`, the content of
+ * raftfs.conf. Returns false, and leaves *config unchanged, if two nodes would
+ * still share a port.
  */
 bool endpoint_apply(struct config *config, const struct config_node *endpoint,
 		    const struct config *written);

@@ -54,7 +54,10 @@ struct tickets {
 void tickets_init(struct tickets *tickets);
 void tickets_fini(struct tickets *tickets);
 
-/* Loads the copy into empty tables, and keeps it current from now on. */
+/*
+ * Loads the tickets that an earlier process has saved in *copy. `tickets` must
+ * be empty. From now on, *copy is kept up to date.
+ */
 void tickets_attach(struct tickets *tickets, struct tickets_copy *copy);
 
 /*

@@ -24,8 +24,10 @@ RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
  */
 void remotemount_resume(struct mount *mount, bool anonymous);
 
-/* Makes the cache use the lease to decide whether its answers are still
- * right. */
+/*
+ * Sets up the mount's cache for a remote client. A cached answer is then used
+ * only while a lease from the cluster (-o lease) proves that it is still right.
+ */
 void remotemount_share(struct mount *mount);
 
 /*

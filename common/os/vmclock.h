@@ -80,11 +80,12 @@ uint64_t vmclock_marker(void);
 
 /*
  * Returns true if the virtual machine was migrated or restored since
- * vmclock_marker() returned `marker`, in this or another process.
+ * vmclock_marker() returned `marker`. That call may have been in another
+ * process.
  *
- * Returns false if either process has no device, with one exception. This
- * process may have mapped its device after its start. A `marker` of 0 then
- * stands for the device's marker at the time of that mapping.
+ * Normally both calls need a mapped VMClock device, or the result is false. But
+ * this process may have mapped its device only after its start. A `marker` of 0
+ * (no device) then counts as the marker that the device had when it was mapped.
  */
 bool vmclock_moved_since(uint64_t marker);
 

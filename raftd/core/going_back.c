@@ -66,7 +66,11 @@ enum raft_proof raft_prove_applied(const struct raft *raft,
 		return RAFT_PROOF_COMMITTED;
 	if (entry->index <= known)
 		return RAFT_PROOF_HELD;
-	/* A leader holds every entry that was applied anywhere. */
+	/*
+	 * The entry lies beyond the known part of our log. On a leader that is
+	 * a contradiction, because a leader has every entry that was applied
+	 * anywhere (R-3).
+	 */
 	return leads ? RAFT_PROOF_CONTRADICTED : RAFT_PROOF_NONE;
 }
 
@@ -86,13 +90,12 @@ bool going_back_contradicts(struct raft *raft,
 }
 
 /*
- * Finds out whether a follower has lost entries that it had acknowledged, and
- * if so resets its match index.
+ * Handles a follower's refusal of an append. If the follower has lost entries
+ * that it had acknowledged, this resets its match index.
  *
- * The refusal could also be an old message that was delayed or repeated. To
- * exclude that, it must echo a round (the leader's numbered request for
- * answers) above match_round. Such a round began after the acknowledgement had
- * arrived.
+ * The refusal could also be an old message that was delayed or repeated. So it
+ * counts only if its round number is above match_round. The leader began such a
+ * round after the acknowledgement had arrived.
  */
 void going_back_hear_refusal(struct raft *raft, struct peer *peer,
 			     const struct raft_message *reply)

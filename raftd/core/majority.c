@@ -15,8 +15,10 @@
  * may pause for some seconds on a full link. */
 #define MAJORITY_STALL_NS (10 * NS_PER_SEC)
 
-/* Takes one instant per member position, and returns the latest instant that a
- * quorum reaches. */
+/*
+ * raw_ns has one time for each member, in the order of raft->members. Returns
+ * the latest time T such that a quorum of the members has a time of at least T.
+ */
 static int64_t reached_ns(const struct raft *raft,
 			  const int64_t raw_ns[RAFT_NODES_MAX])
 {
@@ -60,10 +62,11 @@ static bool has_backlog(const struct raft *raft, const struct progress *p)
  * Returns how long a peer may be silent before the leader stops counting it
  * towards its quorum (check-quorum).
  *
- * The usual limit, usual_ns, is computed from the fastest peers, but those may
- * be gone. The remaining peers may have a slow link, whose queue delays and
- * drops packets. So a peer gets more time if another voter is gone, or if it
- * lacks many entries. The latter shows a slow link before the round trips do.
+ * The usual limit, usual_ns, is computed from the fastest peers. It is too
+ * short for a peer on a slow link, whose queue delays and drops packets. So a
+ * peer gets more time in two cases. One is that another voter is gone, because
+ * that may have been the fast one. The other is that the peer lacks many
+ * entries, which reveals a slow link earlier than the round-trip times do.
  */
 static int64_t silence_limit_ns(const struct raft *raft,
 				const struct peer *peer, int64_t usual_ns)

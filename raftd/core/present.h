@@ -35,15 +35,17 @@ struct present {
 	bool disrupted; /* this node's clock was disrupted since it asked */
 
 	/*
-	 * Each voter of this election has guessed the cluster time from its
-	 * wall clock. These are the guesses minus our steady clock (raw time
-	 * plus suspended time), so they stay valid as time passes.
+	 * The voters' guesses of the cluster time in this election, each from
+	 * the voter's wall clock. Each guess is stored as an offset from our
+	 * steady clock (raw time plus suspended time), so that it stays valid
+	 * as time passes.
 	 */
 	int64_t wall_ns[RAFT_NODES_MAX];
 	uint32_t wall_count;
 	/*
-	 * After all nodes were down, the new leader advances cluster time by
-	 * the voters' wall clocks. On that leader, this is the amount added.
+	 * On a leader that was elected after all nodes were down: the downtime
+	 * that it has added to cluster time. It has estimated that downtime
+	 * from the voters' wall clocks.
 	 */
 	int64_t guessed_ns;
 	/* On the leader: true once a quorum knows an interval for this leader's
@@ -53,11 +55,16 @@ struct present {
 
 /* A peer's last question for the cluster time to this leader or candidate. */
 struct present_asker {
-	/* the question's number; 0 if its release asks none */
+	/*
+	 * The number of the question; 0 if the peer runs an earlier release,
+	 * which asks no questions.
+	 */
 	uint64_t question;
 	int64_t heard_raw_ns;
-	/* The last term for which the peer said that it knows an interval for
-	 * the leader's time. */
+	/*
+	 * The last term in which the peer reported that it has a lower and an
+	 * upper limit for the leader's time.
+	 */
 	uint64_t knows_term;
 };
 
@@ -90,11 +97,16 @@ void present_hear_follower(struct raft *raft, const struct raft_message *m);
 void present_hear_voter(struct raft *raft, const struct raft_message *m);
 void present_hear_leader(struct raft *raft, const struct raft_message *m);
 
-/* Returns the earliest time at which the timeline of this node's new term may
- * begin. */
+/*
+ * Call it on a new leader. Returns the earliest cluster time from which this
+ * leader may continue counting.
+ */
 int64_t present_start_ns(struct raft *raft);
-/* Call it when this new leader has opened raft->timeline. From then on, this
- * node knows cluster time exactly, from its own clock. */
+/*
+ * Call it when this new leader has begun its own time scale (raft->timeline).
+ * From then on, its own clock defines cluster time, so this node knows that
+ * time exactly.
+ */
 void present_carry(struct raft *raft);
 
 #endif

@@ -8,10 +8,10 @@
 #include "common/check.h"
 
 /*
- * Allocates the log in memory; returns false if memory is short. The stored log
- * must fit, even if the configured limits are lower now. In that case the log
- * also gets room for some more entries, until the next snapshot. A command that
- * frees disk space may have to be appended first.
+ * Allocates the log in memory; returns false if memory is short. The whole
+ * stored log must fit, even if the configured limits were lowered since. Such a
+ * log also gets some spare room until the next snapshot. On a full disk, that
+ * snapshot may first need a new command that frees space.
  */
 static bool raft_allocate_log(struct raft *raft,
 			      const struct raft_restart *restart)
@@ -65,9 +65,12 @@ static bool raft_disk_log_is_stale(const struct raft *raft,
 	return last->index != snapshot->index || last->term != snapshot->term;
 }
 
-/* Returns the entry after which the log in memory begins. A few entries that
- * the snapshot covers are loaded too, up to margin_entries and margin_bytes. If
- * the disk's log lacks the snapshot's last entry, returns that entry. */
+/*
+ * Returns the entry after which the log in memory begins at a restart. Normally
+ * that is a little before the snapshot's last entry, by at most margin_entries
+ * and margin_bytes. If the log on the disk lacks the snapshot's last entry, the
+ * log in memory begins right after the snapshot.
+ */
 static struct raft_snapshot_meta
 raft_restart_base(const struct raft *raft, const struct raft_restart *restart)
 {
@@ -426,9 +429,12 @@ static void raft_take_now(struct raft *raft, const struct raft_now *now)
 		readers_begin_session(raft);
 	}
 	present_take_now(raft, disrupted, slept);
-	/* Record the cluster time for judging the age of entries. An epoch
-	 * above our term is of no use: no entry here has a timestamp of that
-	 * epoch. */
+	/*
+	 * Record the present cluster time; it is used to judge the age of log
+	 * entries. Each leader's time has its own epoch number. Ignore an epoch
+	 * above our term, because no entry in our log has a timestamp of that
+	 * epoch.
+	 */
 	if (now->usable && now->epoch != 0 && now->epoch <= raft->term &&
 	    now->epoch != raft->timeline.epoch &&
 	    !interval_is_empty(now->cluster))

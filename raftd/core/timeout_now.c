@@ -1,20 +1,25 @@
-/* Leadership transfer (thesis 3.10): catch the successor up, then tell it to
- * stand at once.
+/*
+ * Leadership transfer (thesis 3.10). The leader brings the successor's log up
+ * to date, and then tells the successor to begin an election at once.
  *
- * Meanwhile nothing new is appended and no read is answered by lease. The lease
- * is given up by an entry (I10), so that the successor need not wait for the
- * lease to end. If nobody takes over, the leader goes on. It has a lease again
- * once an entry after the RELINQUISH is committed. Every successor's log has
- * that entry, so no such log ends with the RELINQUISH.
+ * Meanwhile the leader appends no new commands and answers no read by its
+ * lease. It gives the lease up with a RELINQUISH entry (I10), so that the
+ * successor need not wait for the lease to end.
+ *
+ * If nobody takes over, the leader continues. It has a lease again once a later
+ * entry is committed. That is safe, because every future leader has that later
+ * entry. So no future leader's log ends with the RELINQUISH.
  */
 #include "common/check.h"
 #include "raftd/core/internal.h"
 
 #define TRANSFER_TIMEOUTS 4
 
-/* Gives the lease up, but only once an entry of our term is committed. Before
- * that, an earlier leader's lease may still hold, and we cannot give up another
- * leader's lease. */
+/*
+ * Gives up this leader's lease, by appending a RELINQUISH entry. Does nothing
+ * until an entry of our term is committed. Before that, an earlier leader's
+ * lease may still be running, and we cannot give up that lease.
+ */
 static void transfer_relinquish(struct raft *raft)
 {
 	if ((raft->window.lease.duration_ns == 0 &&

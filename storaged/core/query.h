@@ -130,7 +130,7 @@ query_listxattr(struct kv *kv, uint64_t ino,
  * a checkpoint of this state is durable, as with machine_effects.freed.
  */
 enum query_chunk_state {
-	/* Nothing names the id, and nothing ever will. */
+	/* No file uses the chunk id, and none ever will. */
 	QUERY_CHUNK_UNKNOWN = 0,
 	/*
 	 * The id was handed out to a node, and a log entry may still add the

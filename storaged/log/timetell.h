@@ -1,9 +1,11 @@
 /*
- * Sends raftd the data with which `raftfs log` converts the timestamps of log
- * entries to the time that users see.
+ * Tells raftd the offset from the timestamps of log entries to the time that
+ * users see. `raftfs log` needs that offset to print dates.
  *
- * The data is sent as "points". A point is the state's meta record
- * (storaged/core/record/meta.h) as it was after one log entry.
+ * The offset changes, so it is sent repeatedly, each time as a "point". A point
+ * is a copy of struct meta (storaged/core/record/meta.h) as it was after one
+ * log entry. That struct has the file system's counters and settings, including
+ * the offset.
  */
 #ifndef RAFTFS_STORAGED_LOG_TIMETELL_H
 #define RAFTFS_STORAGED_LOG_TIMETELL_H
@@ -32,17 +34,21 @@ struct timetell {
 };
 
 /*
- * Call it when log entries were applied. It sends raftd the present offset of
- * the users' time, if enough entries were applied since the last time.
+ * Call it when log entries were applied. After a certain number of entries, it
+ * calls timetell_present().
  */
 void timetell_applied(struct timetell *tell);
 
-/* Sends raftd the offset of the users' time as of the last applied entry. */
+/*
+ * Sends raftd the offset from log time to the time that users see, as of the
+ * last applied entry.
+ */
 void timetell_present(struct timetell *tell);
 
 /*
- * Sends raftd the offset of the users' time as of the last checkpoint. A raftd
- * that has just started needs it, because its log begins after the checkpoint.
+ * Sends raftd the offset from log time to the time that users see, as of the
+ * last checkpoint. A raftd that has just started needs it, because its log
+ * begins after the checkpoint.
  */
 void timetell_checkpoint(struct timetell *tell);
 

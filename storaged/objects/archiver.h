@@ -50,10 +50,11 @@ void archiver_want(struct archiver *archiver);
 int64_t archiver_age_ns(const struct archiver *archiver);
 
 /*
- * Objects that became unused up to a certain log index (the horizon) may be
- * deleted. Returns true if that index is later than the newest checkpoint in
- * the bucket. The bucket may then lack the data of files that were changed or
- * removed since that checkpoint.
+ * Returns true if the newest checkpoint in the bucket may be incomplete. An
+ * unused object may be deleted once the "horizon", a log index, has passed its
+ * last use. If the horizon is later than the checkpoint, objects that the
+ * checkpoint needs may be gone. This affects files that were changed or removed
+ * since the checkpoint.
  */
 bool archiver_is_passed(const struct archiver *archiver,
 			const struct catalog *catalog);

@@ -90,10 +90,10 @@ struct client {
 	 */
 	bool buffers;
 	/*
-	 * The id of the client's last request with FileRequest.awaits_streams.
-	 * By that flag the client says that a program waits for all its earlier
-	 * writes, those with a lower id. The node then stops holding them back
-	 * for a common sync.
+	 * The id of the client's last request with the flag
+	 * FileRequest.awaits_streams. The flag says that a program waits for
+	 * the client's writes with lower ids. The node normally delays writes
+	 * in order to sync several together, but does not delay those.
 	 */
 	uint64_t awaited_id;
 	bool knows_of_stop;
@@ -141,8 +141,8 @@ struct client {
 	/* bytes received from the client as of upload_raw_ns */
 	uint64_t upload_bytes;
 	/*
-	 * Raw time at which more of a partly arrived request last came; 0 if
-	 * that was long ago.
+	 * Raw time at which the latest bytes of an incomplete request arrived;
+	 * 0 if that was long ago.
 	 */
 	int64_t upload_raw_ns;
 	/*
@@ -150,12 +150,12 @@ struct client {
 	 */
 	int64_t renewed_raw_ns;
 	/*
-	 * A "roll call" is a log entry that asks a session's client to report
-	 * its locks and open files. called_index is the index of the last roll
-	 * call of upload_session. When this node first saw that entry, it noted
-	 * two values: when the session had last been renewed
-	 * (called_contact_ts_ns), and how many TCP segments the client had sent
-	 * (called_segments).
+	 * These fields describe the last "roll call" of upload_session: a log
+	 * entry that asks the session's client to report its locks and open
+	 * files. called_index is that entry's index. The other two were noted
+	 * when this node first saw the entry. called_contact_ts_ns is the time
+	 * of the session's last renewal. called_segments is the number of TCP
+	 * segments that the client had sent.
 	 */
 	uint64_t called_index;
 	int64_t called_contact_ts_ns;

@@ -29,8 +29,10 @@ struct mutation_deps {
 
 /* Returns NULL if out of memory. */
 struct mutations *mutations_new(const struct mutation_deps *deps);
-/* Submits the commands that wait here. Call it before submit_stop(). Accepts
- * NULL. */
+/*
+ * Submits the writes and session renewals that this module has delayed in order
+ * to group them. Call it before submit_stop(). Accepts NULL.
+ */
 void mutations_stop(struct mutations *mutations);
 void mutations_free(struct mutations *mutations); /* may be NULL */
 

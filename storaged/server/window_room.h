@@ -1,14 +1,15 @@
 /*
- * Limits the disk space of the default window, so that it takes no room that
- * writers need (STORAGE.md, V13). The window is the history of past states of
- * the tree. A cluster has the default window until the administrator sets
- * another.
+ * Limits the disk space for past states of the tree, so that they take no room
+ * that writers need (STORAGE.md, V13). The kept past states are called the
+ * "window". This module acts only on the default window, that is, while the
+ * administrator has not set how long past states are kept.
  *
  * Free space is not part of the replicated state. So each node compares the
  * window's size with its own disks, and proposes COMMAND_THIN_WINDOW to drop
  * past states. A node does this long before a disk is full. If a disk fills
- * anyway, undo_room.h makes writers wait. It shortens the window before it
- * removes a state that was saved for undoing a restore.
+ * anyway, undo_room.h makes writers wait. That module first shortens the
+ * window. Only then does it remove a state that was saved for undoing a
+ * restore.
  */
 #ifndef RAFTFS_STORAGED_SERVER_WINDOW_ROOM_H
 #define RAFTFS_STORAGED_SERVER_WINDOW_ROOM_H
@@ -55,8 +56,8 @@ struct window_room {
 	/* much space of dropped past states is being freed */
 	int64_t freeing_raw_ns;
 	/*
-	 * The search for past states that are not worth keeping rests. The last
-	 * one found no more of them.
+	 * Until this time, no new search for past states to drop begins. The
+	 * last search found that all remaining ones are worth keeping.
 	 */
 	int64_t resting_raw_ns;
 };

@@ -27,8 +27,8 @@
 #define NODE_PROPOSALS_MAX 64
 #define NODE_SNAPSHOTS	   2
 /*
- * The number of client slots: six ordinary clients, and those that check the
- * recovery at the end of a run.
+ * The number of client slots. Six are for ordinary clients. The others are for
+ * the clients that check the cluster's recovery at the end of a run.
  */
 #define NODE_CLIENTS (7 + SIM_NODES_MAX)
 
@@ -67,13 +67,14 @@ struct raft_host {
 	 */
 	bool carrying;
 	/*
-	 * The last entry of the log before the step that is being carried out.
+	 * The last entry of the node's log at the time when the core computed
+	 * the present step.
 	 */
 	const struct fact *decided_last;
 	/*
-	 * All nodes' oscillators at the instant when the core computed that
-	 * step. They are saved because rates may change before the effects are
-	 * carried out.
+	 * Each node's oscillator reading at the instant when the core computed
+	 * the present step. The readings are saved because clock rates may
+	 * change before the step's effects are carried out.
 	 */
 	int64_t decided_oscillator_ns[SIM_NODES_MAX];
 	int64_t decided_at_ns, decided_raw_ns;
@@ -125,9 +126,9 @@ struct raft_host {
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
 	uint64_t won_term; /* the last term in which it led */
 	/*
-	 * Two ends of this leader's lease, as they were before the current
-	 * step: the end that the leader had asked its followers for, and the
-	 * end that a quorum had confirmed.
+	 * The two ends of this leader's lease before the current step. The
+	 * first is the end that the leader had asked its followers for. The
+	 * second is the end that a quorum had confirmed.
 	 */
 	int64_t renewal_asked_raw_ns, renewal_until_raw_ns;
 	/* The first term in which the node knew a leader; 0 before that. */
@@ -204,17 +205,19 @@ struct time_host {
 	uint64_t timed_epoch;
 	int64_t timed_ns; /* how long the answer to `timed` took */
 	/*
-	 * Each vote carries the voter's lower and upper limit for the cluster's
-	 * time. The next three fields cover the votes that this node has
-	 * received since the answer to `timed`. voter_lead_ns is the largest
-	 * amount by which an upper limit was ahead of the true time of all
-	 * leaders. vote_ns is the longest time that a voter's answer took.
+	 * The next three fields describe the votes that this node has received
+	 * since a leader answered the question `timed`. Each vote has a lower
+	 * and an upper limit for the cluster's time.
+	 *
+	 * voter_lead_ns is the most by which an upper limit was ahead of every
+	 * leader's true time. vote_ns is the longest time that a voter took to
+	 * answer.
 	 */
 	int64_t voter_lead_ns;
 	int64_t vote_ns;
 	/*
-	 * True if even a voter's lower limit for the time was above every
-	 * leader's true time.
+	 * True if a voter's clock was clearly fast: even the lower limit in its
+	 * vote was ahead of every leader's true time.
 	 */
 	bool has_fast_voter;
 };
@@ -242,7 +245,10 @@ struct host_request {
 struct early_set {
 	uint64_t term;
 	uint64_t after;
-	/* NULL if no such entry has come since storaged started. */
+	/*
+	 * The newest uncommitted entry that storaged has received; NULL if it
+	 * has received none since it started.
+	 */
 	const struct fact *last;
 };
 

@@ -14,10 +14,12 @@
  *  cold-start     only a quorum that has met no leader since it started can
  *		   move time by its wall clocks
  *
- * A timeline that is still read after a later one began may run ahead of the
- * later one, at a rate of up to rho. The first two checks begin anew where a
- * timeline was opened too early with the vote of a node that had lost its
- * reckoning: by a reboot, or with its disk.
+ * An old timeline may still be read after a later one began. It may then run
+ * ahead of the later one, at a rate of up to rho.
+ *
+ * A node forgets what it knew of the time when it reboots or loses its disk.
+ * With such a node's vote, a leader may begin its timeline too early. The first
+ * two checks then start again from that timeline.
  */
 #ifndef RAFTFS_TESTS_SIM_TIMELINE_H
 #define RAFTFS_TESTS_SIM_TIMELINE_H

@@ -23,9 +23,9 @@
  */
 #define RETURN_FOR_NS (8 * NS_PER_SEC)
 /*
- * Just after a change of leader, readers may still have got the old leader's
- * time. If the new leader's time is behind that by no more than this, the
- * change does not count as a step back.
+ * Readers may still get the old leader's time shortly after a change of leader.
+ * The new leader's time may then be slightly behind what they have read. A
+ * difference up to this limit does not count as a step back.
  */
 #define HANDOVER_NS (500 * NS_PER_MS)
 
@@ -66,14 +66,16 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 }
 
 /*
- * Users see a counter of clock jumps (disruptions), which must never fall.
- * Returns by how much to raise it. `count` is the jump counter of the clock
- * that is being shown. UTC and the cluster's own time have separate counters.
- * So the result is 0 at a switch between the two (same_source is false).
+ * Returns how much to add to the counter of clock jumps (disruptions) that
+ * users see. That counter must never fall.
+ *
+ * `count` is the jump counter of the clock that is being shown, which is UTC or
+ * the cluster's own time. These two have separate counters. So the result is 0
+ * at a switch between them (same_source is false).
  *
  * On a host that only follows the nodes, `count` can fall. It includes the
- * steps of the cluster's date only while the host applies the cluster's date
- * correction. A fall counts as one jump.
+ * steps of the cluster's date, but only while the host applies the cluster's
+ * date correction. A fall counts as one jump.
  */
 static uint32_t new_disruptions(struct fallback *f, uint32_t count,
 				bool same_source)
@@ -95,9 +97,9 @@ static bool note_change(struct fallback *f)
 
 	f->bounded_epoch = f->shown.epoch;
 	/*
-	 * f->lost means that UTC was configured but is gone. A clock that is
-	 * SYNCED without being UTC has not lost it: its sources have no
-	 * reference configured.
+	 * f->lost means that UTC is configured, but no longer available. A
+	 * clock may also be SYNCED to a time other than UTC. Its sources then
+	 * have no UTC reference configured, so nothing was lost.
 	 */
 	f->lost = !is_utc && (f->lost || changed || f->sources_lost) &&
 		  f->shown.quality != TIMESYNC_SYNCED;

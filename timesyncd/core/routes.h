@@ -1,12 +1,14 @@
-/* Finds the changes of route in the round trips to one server.
+/*
+ * Finds changes of the network route to one server, from the round-trip times.
  *
- * A round trip does not depend on the clocks' offset, so no wander can hide or
- * imitate a change. The round trips are cut into runs that scatter least around
- * their medians, at a price for each cut (optimal partitioning). A large change
- * shows after two exchanges. A small change shows later, and is then dated
- * back.
+ * A round trip does not depend on the offset between the clocks. So a wandering
+ * clock can neither hide nor imitate a change. The series is divided into runs,
+ * so that the round trips scatter least around the median of their run. Each
+ * additional run has a cost (optimal partitioning). A large change is found
+ * after two exchanges. A small change is found later, but at the place where it
+ * happened.
  *
- * Statistics only. No bound rests on anything here.
+ * The result is only an estimate. No error bound depends on it.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_ROUTES_H
 #define RAFTFS_TIMESYNCD_CORE_ROUTES_H
@@ -15,9 +17,13 @@
 
 #define ROUTES_TRIPS 64u
 
-/* Takes up to ROUTES_TRIPS round trips, oldest first, and the mean queue of one
- * direction. Sets usual_ns[i] to the median of the run that contains
- * trips_ns[i]. */
+/*
+ * Finds the usual round trip of the route that each exchange took. trips_ns has
+ * up to ROUTES_TRIPS round-trip times, oldest first. jitter_ns is the mean
+ * queueing delay in one direction. The round trips are divided into runs, one
+ * for each route. usual_ns[i] becomes the median of the run that contains
+ * trips_ns[i].
+ */
 void routes_find(const int64_t *trips_ns, uint32_t count, double jitter_ns,
 		 int64_t *usual_ns);
 

@@ -70,12 +70,13 @@ static bool can_ask_references(const struct timesync *t)
 }
 
 /*
- * Chooses a relay to follow: a node that gets UTC directly from external
- * references. Returns the best relay's index, and replaces its interval in
- * `voices` by the one on which most relays agree. Returns -1 if the relays have
- * no majority. A relay that contradicts our own last interval (`self`) may be
- * broken. Such a relay counts only if this node has no references with which to
- * check it.
+ * Chooses a relay to follow. A relay is a node that gets UTC directly from
+ * external references. Returns the index of the best relay, or -1 if no
+ * majority of the relays agrees. The best relay's interval in `voices` is
+ * replaced by the interval on which that majority agrees.
+ *
+ * A relay that contradicts our own last interval (`self`) may be broken. It is
+ * ignored, unless this node has no references with which to check it.
  */
 static int choose_relay(const struct timesync *t,
 			const struct select_voice *self,
@@ -125,8 +126,11 @@ static void find_witnesses(const struct timesync *t,
 	}
 }
 
-/* Returns true if most nodes are disrupted. Nodes that were paused together
- * must not wait for each other's confirmation. */
+/*
+ * Returns true if most nodes have lost their error bound through a disruption
+ * of their clock, such as a pause. Such nodes must not wait for each other to
+ * confirm the time.
+ */
 static bool most_are_disrupted(const struct timesync *t)
 {
 	uint32_t nodes = 1, disrupted = 1;
@@ -145,15 +149,20 @@ static bool most_are_disrupted(const struct timesync *t)
 
 struct weighed {
 	struct utc_verdict verdict;
-	/* The interval of most nodes if it contradicts our servers; otherwise
-	 * empty. */
+	/*
+	 * The interval for UTC on which most nodes agree, if it contradicts
+	 * this node's time servers; otherwise empty.
+	 */
 	struct interval against;
 	/* True if the sources contradict our own last interval. */
 	bool stepped;
 };
 
-/* Selects among the voices, leaving out those that contradict
- * voices[reference]. */
+/*
+ * Finds the time on which the sources agree. `voices` has each source's
+ * interval for UTC. If reference >= 0, that source is trusted, and all sources
+ * that contradict it are ignored.
+ */
 static struct select_result select_under(const struct timesync *t,
 					 const struct select_voice *self,
 					 const struct select_voice *voices,
@@ -170,10 +179,12 @@ static struct select_result select_under(const struct timesync *t,
 	return vote_judge(t, self, loyal, reference);
 }
 
-/* Returns false if the references agree only because our clock's rate is hardly
- * known. Their intervals then widen so fast with age that any two soon overlap.
- * So a new majority must also agree when the intervals are aged at the likely
- * rate. */
+/*
+ * Checks that the references really agree. While our clock's rate is hardly
+ * known, their intervals widen so fast with age that any two soon overlap. So
+ * this widens the intervals again, assuming only the likely rate. Returns false
+ * if no majority agrees then.
+ */
 static bool likely_agree(const struct timesync *t, int64_t raw_ns,
 			 const struct select_voice *voices,
 			 const struct reference_roll *roll)
@@ -326,10 +337,14 @@ static bool has_references(const struct timesync *t)
 	return false;
 }
 
-/* Decides whether a leap second is announced. The references vote first. If
+/*
+ * Decides whether a leap second is announced. The references vote first. If
  * they have no majority, the nodes that have references of their own (relays)
- * vote, and then all nodes. Nodes of earlier releases never announce a leap
- * second, so nodes cannot withdraw what this node's own references announced.
+ * vote. If those have none either, all nodes vote.
+ *
+ * The other nodes cannot withdraw a leap second that this node's own references
+ * have announced. The reason is that nodes of earlier releases always vote "no
+ * leap second".
  */
 static void take_votes(struct timesync *t, const struct select_voice *voices,
 		       int64_t utc_ns)
@@ -376,9 +391,10 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 		known.claim = got.truth;
 	}
 	/*
-	 * If a leap second is due, begin to handle it before the vote, as well
-	 * as after. Sources stop announcing it after midnight. So a daemon that
-	 * stalled past midnight would otherwise take it as withdrawn.
+	 * open_window() begins to handle a leap second that is due. It is
+	 * called before the vote too, because sources stop announcing the leap
+	 * second after midnight. If this daemon was stalled past midnight, the
+	 * vote would otherwise withdraw the leap second.
 	 */
 	open_window(t, raw_ns, interval_middle_ns(known.claim));
 	take_votes(t, voices, raw_ns + interval_middle_ns(known.claim));
@@ -408,10 +424,10 @@ static bool note_seen(struct timesync *t, int64_t raw_ns)
 		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
 	/*
-	 * Ignore a clock that is not UTC. A follower may last have shown the
-	 * cluster's own time, because its sources had lost UTC. The return to
-	 * UTC is allowed to go back in time, because readers are told of a
-	 * disruption.
+	 * Ignore the published clock if it does not show UTC. That happens on a
+	 * host whose sources have lost UTC; it shows the cluster's own time
+	 * instead. Its return to UTC may go back in time, because readers are
+	 * told of the jump.
 	 */
 	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
@@ -507,9 +523,12 @@ static void forget_rates(struct timesync *t)
 	}
 }
 
-/* Recomputes selected->truth after a step of UTC. The intervals that showed the
- * step were aged by the old rate, which may have changed with the step. They
- * are aged again by t->rate, which now allows any rate. */
+/*
+ * Recomputes selected->truth after UTC has stepped. Each source's interval was
+ * extrapolated to the present with the rate from before the step. But the rate
+ * may have changed too. So this extrapolates them again with t->rate, which now
+ * allows any rate.
+ */
 static void widen_for_any_rate(const struct timesync *t, int64_t raw_ns,
 			       struct select_result *selected)
 {
@@ -567,9 +586,11 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 
 	struct interval aim = leap_aim(&t->utc.leap, raw_ns, selected->truth);
 
-	/* The published clock continues without a jump if readers can use it.
-	 * It also continues if there is no majority of references or relays,
-	 * and the clock still lies within `aim`. */
+	/*
+	 * The published clock must not jump while readers can use it. It need
+	 * not jump either if it still lies within `aim`, and neither the
+	 * references nor the nodes that relay them have a majority.
+	 */
 	if (is_read ||
 	    (chosen < 0 && is_within(&t->discipline, raw_ns, aim) &&
 	     (state_keeps_utc(t) || selected->verdict == SELECT_ALONE)))

@@ -51,8 +51,11 @@ void steer_init(struct steer *steer, const struct aim *aim, struct story story,
  */
 bool steer_raise(struct steer *steer, int64_t by_ns);
 
-/* Steps the clock on behalf of the administrator, while there is no time to
- * follow (core/aim.h). */
+/*
+ * Steps the host's clock by by_ns, because the administrator has set the
+ * cluster's date. It is used only while the clock has no time source to follow
+ * (core/aim.h).
+ */
 void steer_set(struct steer *steer, int64_t by_ns);
 
 /*

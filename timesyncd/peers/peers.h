@@ -50,9 +50,12 @@ struct peers_host {
 		      const struct meshdate_ballot *ballot, int64_t raw_ns);
 	/* Reports a complete exchange, which is borrowed for the call. */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
-	/* Reports the previous exchange again, with a more exact T3: the
-	 * kernel's departure stamp of the peer's answer. That stamp came with
-	 * the answer that is reported next. May be NULL. */
+	/*
+	 * Reports the previous exchange again, with a more exact time T3 at
+	 * which the peer's answer left. The peer learns that time from its
+	 * kernel only after sending, and so passes it in its next answer. That
+	 * next exchange is reported after this call. May be NULL.
+	 */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
 	/* Returns true if the next request to this peer asks for a follow-up
 	 * packet, which has the exact departure time of the answer. If this is
@@ -71,9 +74,12 @@ struct peers_host {
 	 */
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
 	void (*learn)(void *ctx, const struct shiftline_guarantee *guarantee);
-	/* Reports an exchange that the peer began and this node served. T1 and
-	 * T4 are on the peer's clock. They came with an answer of the peer,
-	 * which is reported after this call. May be NULL. */
+	/*
+	 * Reports an exchange in which the peer asked and this node answered.
+	 * T1 (request sent) and T4 (answer received) are on the peer's clock.
+	 * The peer has sent these two times in its answer to a request of ours.
+	 * That second exchange is reported after this call. May be NULL.
+	 */
 	void (*served)(void *ctx, const struct timesync_exchange *exchange);
 	/* No answer to peers_ask() within the timeout. */
 	void (*timed_out)(void *ctx, uint32_t peer);
@@ -115,9 +121,12 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
  */
 const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 
-/* Asks a peer for its shift guarantee, the offset from the timeline to cluster
- * time. Nothing is sent while the peer's boot id is unknown, as before its
- * first answer. There is no timeout. */
+/*
+ * Asks a peer for the offset from the cluster's internal time to the time that
+ * users read (its "shift guarantee"). The answer goes to the callback learn();
+ * there is no timeout. Nothing is sent while the peer's boot id is unknown, as
+ * before its first answer.
+ */
 void peers_ask_shift(struct peers *peers, uint32_t peer);
 
 /* The callbacks that exchange pledges: the limits that each node announces for
@@ -125,8 +134,11 @@ void peers_ask_shift(struct peers *peers, uint32_t peer);
  * answer. */
 struct peers_pledger {
 	void *ctx;
-	/* Writes the answer's body and returns its size, or 0 to send no
-	 * answer. */
+	/*
+	 * Answers a peer's question for a pledge, which arrived at t2_ns.
+	 * Writes the answer to `body` and returns its size. Returns 0 to send
+	 * no answer.
+	 */
 	uint16_t (*tell)(void *ctx, int64_t t2_ns, uint8_t *body);
 	void (*hear)(void *ctx, uint32_t peer, int64_t t1_ns, int64_t t4_ns,
 		     struct bytes body);
@@ -146,8 +158,11 @@ struct peers_guest {
 	 * protocol. */
 	bool (*arrived)(void *ctx, const struct udp_datagram *datagram,
 			int64_t raw_ns);
-	/* Called for every datagram that was sent stamped. The datagram had not
-	 * left before raw_ns. */
+	/*
+	 * Called when the kernel reports the departure timestamp of a datagram
+	 * that this socket has sent. raw_ns is the earliest raw time at which
+	 * the datagram can have left.
+	 */
 	void (*departed)(void *ctx, const struct udp_datagram *datagram,
 			 int64_t raw_ns);
 };

@@ -24,9 +24,12 @@ enum opener_item {
 	OPENER_ITEMS = OPENER_REFCLOCK + CONFIG_REFCLOCKS_MAX,
 };
 
-/* Starts the helper if the configuration needs it. Call it before the sandbox
- * closes. `alone` says that there is no supervisor to hand over a VMClock
- * device that appears late. */
+/*
+ * Starts the helper process that opens devices, if the configuration needs one.
+ * Call it before the sandbox is set up. Set `alone` if this daemon runs without
+ * a supervisor. The helper must then also open a VMClock device that appears
+ * late.
+ */
 void opener_start(const struct config *config, bool alone);
 
 /* Returns a descriptor that the caller owns, or -1 with errno set. Without a

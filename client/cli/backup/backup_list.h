@@ -103,8 +103,11 @@ void backup_list_apply_marks(struct backup_list *list, bool rereads);
 bool backup_list_relates(const struct backup_list *list, const char *cluster,
 			 const char *other);
 
-/* Returns true, and prints a message, if a backup after `chosen` and up to
- * until_ns is compressed or encrypted. */
+/*
+ * Returns true, and prints a message, if a backup that is newer than `chosen`
+ * cannot be read because the user has compressed or encrypted it. Backups that
+ * are newer than until_ns are ignored.
+ */
 bool backup_list_has_packed(const struct backup_list *list,
 			    const struct backup_list_item *chosen,
 			    int64_t until_ns);

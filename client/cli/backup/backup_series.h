@@ -58,11 +58,11 @@ struct backup_series_health {
 	const char *warning; /* a static text; "" if there is no warning */
 	bool is_known;	     /* the directory could be read */
 	/*
-	 * The name of a backup with much data that the later backups lack; ""
-	 * if there is none. This can be the last backup before the tree shrank
-	 * by more than half. It can also be a backup that could not save all
-	 * files, and was set aside. If both exist, the field names the one that
-	 * expires first.
+	 * The name of a backup that has much data which the later backups lack;
+	 * "" if there is none. There are two kinds. One is the last backup
+	 * before the tree shrank by more than half. The other is a backup that
+	 * was set aside because it could not save all files. If both exist,
+	 * this names the one that expires first.
 	 */
 	char large[BACKUP_RETENTION_NAME_BYTES];
 	/*

@@ -1,12 +1,12 @@
 /* Members of a backup's tar archive, in the pax format (tar_head.h).
  *
- *	raftfs-backup	first: what this is, as the manifest's head
+ *	raftfs-backup	the first member: the manifest's header
  *	tree/...	files, directories, links and devices
  *	raftfs-data/...	in a compact backup: ranges of chunks
  *	raftfs-spare	a copy of the next two members (backup_index.h)
  *	raftfs-inventory	the records of inventory.h
  *	raftfs-manifest	every name, its attributes, hashes of contents
- *	raftfs-end	where that begins, and the CRC of all before
+ *	raftfs-end	the manifest's offset; CRC of all earlier bytes
  *
  * A function that returns false has printed the reason. All later calls then
  * return false without a message.

@@ -38,10 +38,10 @@ struct session_lease {
 	uint64_t id;	    /* the session in use; 0 if there is none */
 	uint64_t latest_id; /* the last session, even after it has ended */
 	/*
-	 * A new session can get back the locks of an expired one (F49). The
-	 * session latest_id has got back all locks of this client's earlier
-	 * sessions whose id is at least inherits_from. 0 if it has got back
-	 * none.
+	 * The id of the oldest session whose locks the session latest_id has
+	 * taken over; 0 if it has taken over none. The locks of this client's
+	 * sessions in between were taken over too. A new session can do that
+	 * when the previous one has expired (F49).
 	 */
 	uint64_t inherits_from;
 	uint64_t next_seq;

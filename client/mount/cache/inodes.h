@@ -73,9 +73,9 @@ struct inodes_pages {
 	/* Until this time, a read(2) may be under way. */
 	int64_t read_until_raw_ns;
 	/*
-	 * The kernel sends a GETATTR for an open descriptor before read(2) and
-	 * similar calls. Until this time, the kernel is assumed to wait for the
-	 * reply to such a GETATTR; 0 once the mount has replied.
+	 * Before read(2) and similar calls, the kernel sends a GETATTR and
+	 * waits for the reply. This is the time until which the mount assumes
+	 * that such a call is waiting. It is 0 once the mount has replied.
 	 */
 	int64_t asked_until_raw_ns;
 	/* Until this time, the kernel may still be processing a reply that
@@ -102,22 +102,29 @@ struct inodes_pages {
 	uint32_t appends;
 	/* Counts the READs that fetched the page at the end of the file. */
 	uint32_t tail_reads;
-	/* The value of tail_reads at the last drop of all pages. */
+	/*
+	 * The value of tail_reads when the kernel last dropped all its cached
+	 * pages of the file.
+	 */
 	uint32_t dropped_tail_reads;
-	/* Counts failed buffered writes. dropped_failed_writes is its value at
-	 * the last drop of all pages. */
+	/*
+	 * failed_writes counts the buffered writes that have failed.
+	 * dropped_failed_writes is that count when the kernel last dropped all
+	 * its cached pages of the file.
+	 */
 	uint32_t failed_writes;
 	uint32_t dropped_failed_writes;
 	/*
-	 * The kernel drops its pages when a reply has a new size or mtime. This
-	 * is true if told_version is a new version that the kernel has not
-	 * noticed in that way, so it would keep its old pages.
+	 * True if the kernel still has pages of an older version than
+	 * told_version. The kernel drops its pages only when a reply has a new
+	 * size or mtime, and the reply with told_version had neither.
 	 */
 	bool unnoticed;
 	/*
-	 * True if the kernel will ignore the latest reply with attributes. The
-	 * mount drops the file's pages before it sends that reply, and a drop
-	 * makes the kernel ignore the replies to earlier requests.
+	 * True if the kernel will ignore the latest reply with attributes. That
+	 * happens if the mount makes the kernel drop the file's pages between
+	 * the request and the reply. After such a drop, the kernel ignores the
+	 * replies to all earlier requests.
 	 */
 	bool was_ignored;
 	/* The mode or owner has changed, and the kernel may still have the old
@@ -152,11 +159,11 @@ struct inodes_dir {
 	 */
 	int64_t listed_raw_ns;
 	/*
-	 * After a change of the directory, the mount does not let the kernel
-	 * cache the first few lookups that find no name. Those names are
-	 * probably about to be created. absent_tick is the value of the counter
-	 * lessee.tick when the mount noticed the change. absent_left is how
-	 * many more such lookups will not be cached (lease/lend.c).
+	 * Right after a change of the directory, a name that a lookup does not
+	 * find is probably about to be created. So the kernel may not cache the
+	 * next few "not found" answers (lease/lend.c). absent_left is how many
+	 * such answers remain. absent_tick is the counter lessee.tick when the
+	 * mount noticed the change.
 	 */
 	uint64_t absent_tick;
 	uint8_t absent_left;
@@ -229,9 +236,11 @@ void inodes_fini(struct inodes *inodes);
 /* Fills the empty table from the shared state. Returns false if memory runs
  * out. */
 RFS_MUST_USE bool inodes_resume(struct inodes *inodes);
-/* After inodes_resume(): restores a note, which is a member of struct
- * inodes_dir that the previous process has saved. Returns true if the
- * directory's entry now owns the note. */
+/*
+ * The mount's previous process has saved some members of struct inodes_dir as
+ * "notes" (dir_notes.h). This restores one such member. Returns true if the
+ * directory's entry now owns the note. Call it after inodes_resume().
+ */
 bool inodes_adopt(struct inodes *inodes, struct mountstate_note *note);
 
 /* Raises the inode's lookup count. Call it before a reply that gives the kernel
@@ -264,10 +273,12 @@ void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
 bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
 /*
- * Records that the mount has removed this directory locally, under a
- * delegation. If the mount stops before the cluster has the removal, the
- * directory still exists there. A remount that makes the mount serve again must
- * then give the directory a new inode in the kernel (base/old_opens.h).
+ * Records that a program has removed this directory, but so far only in the
+ * mount's local copy (under a delegation).
+ *
+ * The mount may stop serving before it has sent the removal. The directory then
+ * still exists in the cluster. If a remount makes the mount serve again, the
+ * kernel must get a new inode for that directory (base/old_opens.h).
  */
 void inodes_note_removed(struct inodes *inodes, uint64_t ino);
 

@@ -27,15 +27,17 @@
 #define SHARED_NS    (100 * NS_PER_MS)
 #define REFUSALS_MAX 9u
 
-/* After a recall, the node grants a remote client no directory for about this
- * time (X9). */
+/*
+ * After the cluster has recalled a delegation from a remote client, the node
+ * grants that client no directory for about this time (X9).
+ */
 #define HANDED_NS (400 * NS_PER_MS)
 
 /*
- * Listing this many names costs about as much as one commit. The mount requests
- * a directory's delegation only if the directory has no more names than a
- * limit. The limit doubles once the directory's recent commits have cost as
- * much as a listing of that size.
+ * Listing this many names costs about as much as committing one change.
+ * Acquiring a directory needs a listing, so the mount acquires only directories
+ * up to a certain number of names. That limit doubles whenever the directory's
+ * recent changes have cost as much as listing that many names.
  */
 #define NAMES_PER_CHANGE 256u
 #define NAMES_MAX	 (8 * DELEGATIONS_DIR_MAX)
@@ -174,8 +176,11 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	const bool is_warm = warm(visit, now.raw_ns) ||
 			     dates_directory(visit) || dir_changes > 0;
 
-	/* heat->changes decides how large a directory is worth listing. Changes
-	 * made under an earlier delegation count too. */
+	/*
+	 * The more changes a directory gets, the more names are worth listing
+	 * to acquire it. Count also the changes that were made under an earlier
+	 * delegation.
+	 */
 	heat->changes = MAX(heat->changes, dir_changes);
 	goal->names_max = names_paid(heat);
 	goal->skips_numbers = deleg_core_acquire_is_upkeep(visit);
@@ -204,8 +209,10 @@ static int64_t cool_ns(struct deleg_core_heat *heat,
 	case DELEG_CORE_COUNTING:
 	case DELEG_CORE_QUOTA_FULL:
 		return QUOTA_NS;
-	/* Retry soon: the other mount may have taken the directory only as part
-	 * of a subtree, without using it. */
+	/*
+	 * Another mount has the directory, but may not use it: that mount may
+	 * have acquired it only as part of a subtree. So retry soon.
+	 */
 	case DELEG_CORE_SHARED:
 		if (heat->refusals == REFUSALS_MAX)
 			return REFUSED_NS;
@@ -424,8 +431,10 @@ static void granted(struct deleg_core_acquire *acquire,
 		list_names(acquire);
 }
 
-/* Returns the obstacle behind the error NOTSUP. raft_index is 0 if the node has
- * refused the request without making a log entry. */
+/*
+ * Returns the reason why the request has failed with NOTSUP. reply->raft_index
+ * is 0 if the node has refused the request without making a log entry.
+ */
 static enum deleg_core_obstacle
 unsupported(const DistributedFs__FileReply *reply)
 {
@@ -486,9 +495,11 @@ void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 	list_names(acquire);
 }
 
-/* A listing has no extended attributes. Sets the version to 0 in entries that
- * the listing does not describe completely, so that their attributes are not
- * copied into the tree. */
+/*
+ * A listing does not contain extended attributes, and may lack an entry's other
+ * attributes too. This marks such incomplete entries by setting their version
+ * to 0. Their attributes are then not copied into the mount's tree.
+ */
 static void mark_incomplete(const struct raftfs_page *page)
 {
 	const DistributedFs__FileReply *reply = page->reply;
@@ -634,8 +645,11 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 			       : DELEG_CORE_NOT_NOW;
 	if (is_good)
 		return DELEG_CORE_HELD;
-	/* If the delegation has ended meanwhile, for example by a recall, the
-	 * failure is not a refusal of this directory. */
+	/*
+	 * The delegation may have ended meanwhile, for example because the
+	 * cluster recalled it. The failure then says nothing about this
+	 * directory, and does not count as a refusal.
+	 */
 	return !acquire->is_new && core->state != DELEG_CORE_ACTIVE
 		       ? DELEG_CORE_NOT_NOW
 		       : DELEG_CORE_REFUSED;

@@ -52,8 +52,12 @@ static void go_up(struct deleg_path *path, uint32_t levels)
 		path->count * sizeof(*path->dirs));
 }
 
-/* Moves walk->common up until it is an ancestor of the path too. Returns false
- * if the change does not continue this walk. */
+/*
+ * walk->common is the common ancestor of the directories that a program has
+ * changed. This moves it up until it is an ancestor of `path` too. Returns
+ * false if the change at `path` does not belong to the same walk through the
+ * tree.
+ */
 static bool meet(struct deleg_walk *walk, const struct deleg_path *path,
 		 int64_t now_ns)
 {

@@ -40,9 +40,15 @@ bool resend_allows(uint64_t fence, uint64_t session);
  * and before it uses that session. All three fields are log indexes. */
 struct resend_file {
 	uint64_t version;
-	/* The latest index that the mount knew when it accepted the data. */
+	/*
+	 * The latest log index that the mount knew when it accepted the data
+	 * from the program.
+	 */
 	uint64_t known_index;
-	/* The index of the ended session's last command. */
+	/*
+	 * The log index of the last command that the mount's previous session
+	 * committed.
+	 */
 	uint64_t last_index;
 };
 

@@ -39,20 +39,22 @@
 #include <sys/types.h>
 
 /*
- * The kernel may split an appending write(2) into several WRITE requests. These
- * are the times for which the mount waits for the next request. RECORD_WAIT_NS
- * applies if the request ends where the first, partly written page ends.
- * RECORD_WAIT_FULL_NS applies if the request has the largest size. It is longer
- * because few calls end exactly there, and a busy host takes long to fill the
- * next request.
+ * How long the mount waits for the next WRITE request of an appending write(2),
+ * which the kernel may have split.
+ *
+ * The kernel splits a call at two kinds of places. One is the end of the first
+ * page, if that page is only partly written; RECORD_WAIT_NS applies there. The
+ * other is where a request reaches the largest size; RECORD_WAIT_FULL_NS
+ * applies there. That wait is longer because few calls end exactly there, and a
+ * busy host takes long to fill the next request.
  */
 #define RECORD_WAIT_NS	    INT64_C(500000000)
 #define RECORD_WAIT_FULL_NS INT64_C(2000000000)
 /*
- * While the mount serves one request of an appending write(2), other programs
- * may have to wait for the end of that call. In an outage they wait at most
- * this long. It is longer than an election, or than the wait for a dead host's
- * delegation.
+ * The longest time for which other programs wait for the end of an appending
+ * write(2), while the mount is serving one of its requests. Only an outage
+ * takes that long. The limit is longer than an election, and longer than the
+ * wait for a dead host's delegation.
  */
 #define RECORD_WAIT_SERVED_NS INT64_C(15000000000)
 

@@ -250,8 +250,11 @@ RFS_MUST_USE enum rfs_err write_cache_drain(struct write_cache *cache,
 /* Gives up all uncommitted data as lost, because the mount ends. */
 void write_cache_abandon(struct write_cache *cache);
 
-/* Allows data that relies on locks of the previous session to be sent in the
- * new `session`. */
+/*
+ * Some cached data was written under file locks, and may be sent only in the
+ * session that had those locks. This allows such data to be sent in the new
+ * `session`.
+ */
 void write_cache_move_fence(struct write_cache *cache, uint64_t session);
 
 /*
@@ -276,10 +279,11 @@ RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
 /* --- showing uncommitted data to programs (overlay.h) --- */
 
 /*
- * Normally a file's times are set when its write is committed. From this call
- * on, each command sets them to the time at which the program wrote the data.
- * So the commit does not change times that programs have already seen (Q4).
- * Waits for the commands in flight. write_cache_view() fails before this call.
+ * Normally a write sets the file's times to the time of its commit. After this
+ * call, it sets them to the time at which the program wrote the data. So a
+ * commit does not change times that programs have already seen (Q4). The call
+ * waits for the commands in flight. write_cache_view() works only after this
+ * call.
  */
 void write_cache_send_stamps(struct write_cache *cache, struct raftfs *fs);
 

@@ -157,8 +157,10 @@ static void judge_use(struct use *use)
 }
 
 /*
- * Returns true if the examined range shares a chunk, so that a change elsewhere
- * could leave unused bytes in that chunk. Call it before count_neighbours().
+ * Returns true if the result for the examined file range depends on extents
+ * outside it. That is so if they share a chunk with the range, and a change to
+ * them could leave unused bytes in that chunk. Call it before
+ * count_neighbours().
  */
 static bool depends_on_others(const struct look *l)
 {

@@ -166,9 +166,10 @@ static uint32_t copies_elsewhere(const struct copy_count *copy_count,
 }
 
 /*
- * Returns true if the leaving node may help to repair the chunk. Even a damaged
- * copy may help, because it may have the last sound blocks. Returns false only
- * if a repair has already failed although the leaving node is reachable.
+ * Returns true if the node that is leaving may still be useful for repairing
+ * the chunk. Even a damaged copy is useful, because it may have the last sound
+ * blocks. The result is false only if that node is reachable, and a repair has
+ * failed anyway.
  */
 static bool may_supply(const struct copy_count *copy_count, uint32_t leaving,
 		       uint64_t chunk)
@@ -269,10 +270,10 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 		return j.removal;
 	}
 	/*
-	 * Normally each chunk needs copies on a majority. But fewer nodes than
-	 * that may keep file data. If the leaving node is a witness or learner,
-	 * its removal does not lower their number. A copy on each of them is
-	 * then enough.
+	 * Normally each chunk needs copies on a majority of the nodes. But
+	 * there may be fewer data nodes than a majority. A witness or learner
+	 * may still leave then, because that removes no data node. It is enough
+	 * that each data node has a copy.
 	 */
 	if (!is_a_copy && data_count > 0 &&
 	    data_count < j.removal.needed_copies)

@@ -27,9 +27,9 @@ static bool is_ready(const struct grouped_write *writes,
 }
 
 /*
- * Returns true if a program waits for this write, and for no later write to the
- * same file. Syncing the group before this write would not end the program's
- * wait.
+ * Returns true if syncing this write ends a program's wait. That is so if the
+ * program waits for this write, and not also for a later write to the same
+ * file.
  */
 static bool ends_wait(const struct grouped_write *write)
 {

@@ -26,9 +26,9 @@
 
 #define GROUPING_PIECES_MAX 64u
 /*
- * A client has a limited number of writes in flight. A group counts as full
- * when it is this many writes below that limit. The client can so keep the
- * network busy while the group is synced and committed.
+ * Each client keeps only a limited number of writes in flight. A group is full
+ * when it has GROUPING_AHEAD fewer writes than that limit. So the client can
+ * still send that many writes while the group is synced and committed.
  */
 #define GROUPING_AHEAD 8u
 

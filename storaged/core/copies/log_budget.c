@@ -18,11 +18,14 @@
 #define SCARCE_BYTES_PER_SEC (8 * MIB)
 
 /*
- * The most file data that a log entry may carry when the debt reaches AMPLE_NS.
- * Larger writes are stored as chunks, outside the log. The limit halves with
- * each further INLINE_STEP_NS of debt, at most INLINE_STEPS times. For a write
- * of that smallest size, storing a chunk takes about as long as sending the
- * data over a slow link.
+ * Limits for the file data in one log entry while the node sends more than its
+ * allowed rate (is in debt). Larger writes are stored as chunks, outside the
+ * log.
+ *
+ * The limit is INLINE_FIRST_BYTES when the debt reaches AMPLE_NS. It halves
+ * with each further INLINE_STEP_NS of debt, at most INLINE_STEPS times. At the
+ * smallest limit, storing a chunk takes about as long as sending the data over
+ * a slow link.
  */
 #define INLINE_FIRST_BYTES (16 * KIB)
 #define INLINE_STEP_NS	   (100 * NS_PER_MS)
@@ -42,9 +45,10 @@ static int64_t debt_ns(const struct log_budget *budget)
 }
 
 /*
- * The debt is the time that the allowed rate needs for the bytes sent in
- * excess. Returns the highest value that the debt may reach. Unless
- * slows_writers is set, that value is too low to delay any command.
+ * Returns the highest value that the debt may reach. The debt is the time
+ * needed, at the allowed rate, for the bytes that were sent beyond that rate.
+ * Commands are delayed only by a debt above BURST_NS, and so only if
+ * slows_writers is set.
  */
 static int64_t debt_max_ns(const struct log_budget *budget)
 {

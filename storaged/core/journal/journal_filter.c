@@ -167,9 +167,9 @@ void journal_filter_confine(const struct journal_filter *sight,
 		return;
 	/*
 	 * The rename crosses the border of the client's exported directory, so
-	 * the client sees only one of its two names. Report a creation if that
-	 * name gets an inode, and otherwise a removal. If the watched directory
-	 * itself is concerned, always report a removal.
+	 * the client sees only one of the two names. If the rename puts an
+	 * inode at that name, report a creation; otherwise report a removal. If
+	 * that name is the watched directory itself, always report a removal.
 	 */
 	const bool arrives =
 		to->seen ? to->count > 0 : exchanges && path->count > 0;

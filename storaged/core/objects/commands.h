@@ -52,8 +52,9 @@ enum catalog_op {
 	/* moves to a new folder of the bucket; takes a struct catalog_fork */
 	CATALOG_OP_FORK = 6,
 	/*
-	 * Takes the objects back that a FORK left to another cluster, so that
-	 * this cluster may delete them again; takes no arguments.
+	 * A FORK leaves this cluster's existing objects to another cluster.
+	 * ADOPT takes them back, so that this cluster may delete them again. It
+	 * takes no arguments.
 	 */
 	CATALOG_OP_ADOPT = 7,
 	/* records where a node keeps its data; takes a struct catalog_home */
@@ -96,8 +97,11 @@ struct catalog_on {
 struct catalog_step {
 	enum catalog_op op; /* RETURN, RETURNED, EMPTY or ADOPT */
 	uint64_t generation;
-	/* The catalog's mode_index that the sender has seen. If it has changed,
-	 * the result is STALE, except for ADOPT. */
+	/*
+	 * The log index of the catalog's last change of mode, as the sender has
+	 * seen it. If the mode has changed since, the result is STALE, except
+	 * for ADOPT.
+	 */
 	uint64_t mode_index;
 	uint32_t node; /* for RETURNED: the node's id */
 	/*
@@ -135,9 +139,11 @@ struct catalog_home {
 
 /*
  * The arguments of CATALOG_OP_PIN. A backup on `node` reads the state at the
- * log index pin_index. The objects that this state needs are kept for
- * CATALOG_PIN_NS. A pin_index of 0 ends the node's earlier pin. That gives
- * STALE unless the earlier pin's index is below applied_index.
+ * log index pin_index. The objects that this state needs are kept (pinned) for
+ * CATALOG_PIN_NS.
+ *
+ * A pin_index of 0 removes the node's pin. That succeeds only if the pinned log
+ * index is below applied_index; otherwise the result is STALE.
  */
 struct catalog_pin {
 	uint64_t generation;

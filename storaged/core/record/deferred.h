@@ -25,16 +25,19 @@ enum deferred_kind {
 	 * chunkmap.c deletes these items itself.
 	 */
 	DEFERRED_MAP = 0,
-	DEFERRED_DIR = 1,     /* a directory whose names a quota has to count */
-	DEFERRED_USER = 2,    /* a user whose files a quota has to count */
+	/* A directory whose entries must still be counted for a quota. */
+	DEFERRED_DIR = 1,
+	/* A user whose files must still be counted for a quota. */
+	DEFERRED_USER = 2,
 	DEFERRED_SESSION = 3, /* an ended session that still holds files open */
 	/*
 	 * The following kinds exist only after COMMAND_ADOPT_BOUNDS, which
 	 * limits the work of one log entry (bounds.h).
 	 */
 	/*
-	 * An extent map whose file has, or had, an unfinished change (struct
-	 * inode_remap).
+	 * The extent map of a file in which extents are moved or removed over
+	 * several log entries (struct inode_remap). The item may remain after
+	 * that change has ended.
 	 */
 	DEFERRED_REMAP = 4,
 	/* A deleted inode whose extended attributes must still be removed. */

@@ -152,10 +152,12 @@ static enum rfs_err wait_for(struct apply *a, const struct lapsed *guard,
 }
 
 /*
- * Returns the inodes that a->command would change, and so must wait for if a
- * broken delegation guards them. An open(2) with O_CREAT of an existing file
- * only reads. A request for a file delegation counts as a change, because its
- * mount would then show data that cannot be committed (Q5).
+ * Returns the inodes that a->command would change. The command must wait if a
+ * broken delegation guards one of them.
+ *
+ * An open(2) with O_CREAT changes nothing if the file exists. A request for a
+ * file's delegation does count as a change. If it were granted, its mount would
+ * show data that cannot be committed (Q5).
  */
 static struct lapsed_subjects changed_by(const struct apply *a)
 {

@@ -1,19 +1,18 @@
 /*
- * Tracks the directories above a directory delegation. A mount that has lost
- * its delegation may normally still send its changes late. The cluster refuses
- * them if another session has moved one of those directories (rule H13,
- * MOUNT.md).
+ * Tracks the directories above a directory delegation.
  *
- * Moving a directory moves everything below it. So another session's move of
- * any ancestor counts like the move of a delegated directory. A rename cannot
- * afford to search its subtree, so each delegation with HOLD_WHOLE records its
- * ancestors, up to RENAME_LEVELS_MAX levels. They are stored among its inode
- * numbers, with HOLD_PATH_BASE added.
+ * A mount that has lost its delegation may normally still send its changes
+ * late. The cluster refuses them if another session has moved a delegated
+ * directory, or any directory above it (rule H13, MOUNT.md).
  *
- * Such a move waits only for a delegation with HOLD_GUARDING. It never waits
- * inside a batch of delegated changes, because two holders could wait for each
- * other. A move that does not wait recalls the delegation, so a holder that
- * still answers sends its changes as usual.
+ * Searching the subtree at each rename would cost too much. So each delegation
+ * with HOLD_WHOLE records its ancestors, up to RENAME_LEVELS_MAX levels. They
+ * are stored among its inode numbers, with HOLD_PATH_BASE added.
+ *
+ * The move of an ancestor waits for the delegation only if that has
+ * HOLD_GUARDING. It never waits inside a batch of delegated changes, because
+ * two holders could wait for each other. A move that does not wait recalls the
+ * delegation. So a holder that still answers sends its changes as usual.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_PATHS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_PATHS_H

@@ -27,9 +27,10 @@
 #define BEGAN_BYTES 8u
 #define ANY_INODE   0u
 /*
- * With is_whole, conflicting changes of other sessions are recorded under one
- * of two pseudo inode numbers. EXCUSED is for a change that was allowed to skip
- * the wait for the delegation. ANY_INODE is for all others.
+ * A lapsed delegation with is_whole does not record other sessions' changes per
+ * inode. It uses two pseudo inode numbers instead. EXCUSED records the changes
+ * that were allowed not to wait for the delegation. ANY_INODE records all other
+ * changes.
  */
 #define EXCUSED		 1u
 #define SEVERAL_SESSIONS UINT64_MAX
@@ -145,8 +146,8 @@ bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 }
 
 /*
- * The delegation's start may lie after now_file_ns, because cluster time can be
- * stepped back.
+ * began_ns is limited to now_file_ns. Cluster time can be set back, so a
+ * delegation can appear to have begun in the future.
  */
 struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
 				    int64_t now_file_ns)
@@ -199,11 +200,13 @@ static void expire(struct apply *a, uint64_t number)
 }
 
 /*
- * Makes room for `next` by ending an old lapsed (broken) delegation if there
- * are LAPSED_MAX. A client loses its own oldest one first, so that it cannot
- * push out those of all other clients. A delegation that still delays others
- * (guards) is pushed out only by its own session. So each session can exceed
- * the limit by one.
+ * At most LAPSED_MAX lapsed (broken) delegations are kept. At that limit, this
+ * ends an old one to make room for `next`.
+ *
+ * It prefers the oldest one of the same client, so that one client cannot push
+ * out those of all others. A delegation that still makes other sessions wait
+ * (guards) is ended only for a new one of its own session. So each session can
+ * exceed the limit by one.
  */
 static void make_room(struct apply *a, const struct lapsed *next)
 {
@@ -323,8 +326,9 @@ static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
 
 /*
  * Records that the command's session has changed an inode of the broken
- * delegation `number`. The session is stored because it may turn out to be the
- * holder's next session, whose changes are no conflict.
+ * delegation `number`. The record names the session, because the delegation's
+ * own client may have made the change in a new session. That would be no
+ * conflict.
  */
 static void add_changer(struct apply *a, uint64_t number, uint64_t ino)
 {
@@ -400,9 +404,10 @@ bool lapsed_is_spoiled(const struct apply *a, const struct lapsed *lapsed)
 }
 
 /*
- * Once another session's change has made a delegation's unsent changes invalid,
- * it is reported only for SPOILED_TOLD_NS. Its changes will never be applied,
- * and its host may never return it.
+ * Some lapsed delegations are skipped. If another session has made a
+ * conflicting change, the delegation's unsent changes will never be applied,
+ * and its host may never return it. Such a delegation is reported only for
+ * SPOILED_TOLD_NS after it lapsed.
  */
 bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
 {

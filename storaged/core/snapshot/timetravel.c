@@ -88,10 +88,13 @@ void timetravel_doubt(struct timetravel_answer *answer,
 }
 
 /*
- * Returns true if the saved state answer->moment is in the retention window and
- * covers the time that was asked for. If cluster time jumped over that time,
- * the answer is marked as doubtful. answer->moment may then be replaced with
- * the state that was saved at the jump.
+ * Returns true if the saved state answer->moment is the right one for the time
+ * that was asked for. It must also lie in the period for which past states are
+ * kept.
+ *
+ * Cluster time may have jumped over the requested time. The answer is then
+ * marked as doubtful, and answer->moment may be replaced with the state that
+ * was saved at the jump.
  */
 static bool stands_for(struct search *s, struct timetravel_answer *answer)
 {
@@ -122,11 +125,13 @@ static bool stands_for(struct search *s, struct timetravel_answer *answer)
 }
 
 /*
- * Cluster time was set back to s->to_ns, so the time that was asked for may
- * have occurred twice. `moment` is from before that step. Returns true if the
- * user may mean this earlier occurrence. That requires a change before the step
- * whose date lies between s->to_ns and the requested time. Otherwise no file or
- * log entry from before the step shows such a time.
+ * Cluster time was set back to s->to_ns, so the requested time may have
+ * occurred twice. `moment` is a state from before that step. Returns true if
+ * the user may mean this earlier occurrence.
+ *
+ * The user can have seen such a time only on a file or log entry. So some
+ * change before the step must have a date between s->to_ns and the requested
+ * time.
  */
 static bool competes(const struct search *s, const struct moment *moment)
 {
@@ -146,9 +151,11 @@ static void doubt_era(const struct search *s, struct timetravel_answer *answer)
 					    : distance_ns(meta_time_ns(s->meta),
 							  s->meta->ts_ns));
 		/*
-		 * This state is dated by log time. Its offset from cluster time
-		 * was not recorded, and a cold start resets that offset. So
-		 * report the doubt however small the offset seems.
+		 * This state has only a date in log time. The offset from log
+		 * time to cluster time was not recorded with it. Today's offset
+		 * may differ, because a restart of the whole cluster resets it.
+		 * So always mark the answer as doubtful, even if the offset
+		 * seems small.
 		 */
 		answer->doubt = TIMETRAVEL_STAMPS;
 	} else if (s->from_ns && (s->question->at_ns >= s->to_ns ||
@@ -195,9 +202,9 @@ static bool walk(struct search *s)
 			consider(s, &moment);
 		}
 		/*
-		 * Get the clock step that began this era. A state was saved at
-		 * that step, and exists as long as the retention window reaches
-		 * back before it.
+		 * Get the step of cluster time that began this era and ended
+		 * the one before. A state was saved at that step. It is kept as
+		 * long as any older state is kept for the retention window.
 		 */
 		if (moment_up_to(s->kv, last.era_ns, &moment) == RFS_ERR_OK) {
 			s->from_ns = moment.stepped_from_ns;

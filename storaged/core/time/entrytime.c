@@ -19,8 +19,9 @@ void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 
 		*time = filetime_advance(*time, elapsed_ns);
 		/*
-		 * Mounts of earlier releases know only the present offset of
-		 * cluster time (the shift), not its rate. So they must be told
+		 * The "shift" is the offset from log time to cluster time.
+		 * Mounts of earlier releases know only its present value, and
+		 * not the rate at which it changes. So they must be told
 		 * whenever it has changed by 1 ms.
 		 */
 		a->effects->time_shifted |=
@@ -80,10 +81,11 @@ void entrytime_follow(struct meta *meta, const struct machine_entry *entry)
 }
 
 /*
- * The offset of cluster time may follow a piecewise linear function,
- * time->line. Its last segment has the long-term rate, and the earlier segments
- * slew. The remaining correction is the function's change from now to the start
- * of the last segment, minus the part that is due to the long-term rate.
+ * The offset from log time to cluster time may follow a piecewise linear
+ * function, time->line. Its last segment has only the long-term rate. The
+ * earlier segments also slew an error away. So take the offset's change from
+ * now until the last segment begins, and subtract what the long-term rate
+ * contributes. The rest is the error that remains to be slewed.
  */
 int64_t entrytime_unslewed_ns(const struct filetime *time)
 {

@@ -73,8 +73,9 @@ bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 		   struct filetime_order *order);
 
 /*
- * Returns how large an error of cluster time is left uncorrected, if the node's
- * own clock is within bound_ns of UTC.
+ * Returns the largest error of cluster time that is tolerated without a
+ * correction. bound_ns is the largest error of this node's own clock against
+ * UTC.
  */
 int64_t wallsteer_room_ns(int64_t bound_ns);
 
@@ -100,9 +101,9 @@ void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
 			struct interval stamp, const struct shiftline *line);
 
 /*
- * Builds the first clock correction of a new leader whose oscillator runs at a
- * clearly different rate than the last leader's. The correction keeps the rate
- * of cluster time as it was, and needs no votes. Returns false if none is
+ * A new leader's oscillator may run clearly faster or slower than the last
+ * leader's. This fills *order with a correction that keeps the rate of cluster
+ * time as it was. The correction needs no votes. Returns false if none is
  * needed.
  */
 bool wallsteer_take_over(const struct wallsteer_pace *pace,
@@ -110,11 +111,14 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 			 struct filetime_order *order);
 
 /*
- * After all nodes were down, a cold start has added guessed_ns of downtime to
- * log time, at began_ts_ns. The frequency correction was applied to that
- * downtime too, although no oscillator was running. Builds a step that takes
- * this gain back. Returns false if the gain is small, or if the clock was
- * corrected since.
+ * When all nodes were down, the new leader adds the estimated downtime to log
+ * time. It added guessed_ns, at the log time began_ts_ns.
+ *
+ * Cluster time is log time with a correction for the oscillator's rate error.
+ * That correction was applied to the downtime too, although no oscillator was
+ * running. This function fills *order with a step that undoes the resulting
+ * error. Returns false if the error is small, or if cluster time was corrected
+ * since.
  */
 bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
 				int64_t guessed_ns,

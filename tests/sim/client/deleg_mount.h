@@ -90,8 +90,8 @@ struct deleg_op {
 	 */
 	uint64_t barrier;
 	/*
-	 * The library call that waits for the change `barrier`; NULL for an
-	 * fsync.
+	 * The library call that is sent once the queued change at position
+	 * `barrier` has ended. NULL if the operation is an fsync.
 	 */
 	struct call *call;
 	void (*answered)(void *op, struct call *call);
@@ -111,8 +111,8 @@ struct deleg_group {
 	/* number of present delegations that have filler changes */
 	uint32_t filled_count;
 	/*
-	 * The value of deleg_history_now() when a delegation with such filler
-	 * changes last ended.
+	 * The time, by deleg_history_now(), at which a delegation with filler
+	 * changes last ended. Filler changes only serve to make batches full.
 	 */
 	uint64_t filled_until;
 	struct deleg_mount *mounts; /* all living mounts */
@@ -141,9 +141,10 @@ struct deleg_mount {
 	 */
 	struct deleg_copy *copies;
 	/*
-	 * The id of the mount's latest delegation that can "lapse", as a node's
-	 * state shows it. If the cluster ends such a delegation by force, it
-	 * still accepts the mount's unsent changes afterwards.
+	 * The id of the mount's latest delegation that can "lapse", according
+	 * to a node's state. To lapse means that the cluster ends the
+	 * delegation by force, but still accepts the mount's unsent changes
+	 * afterwards.
 	 */
 	uint64_t lapsing_hold;
 	/*
@@ -159,8 +160,9 @@ struct deleg_mount {
 	 */
 	bool asks_for_guards;
 	/*
-	 * The id of the mount's latest delegation whose start time the state
-	 * records, and the cluster time of the log entry that began it.
+	 * newest_hold is the id of the mount's latest delegation. Only
+	 * delegations whose start time is in the cluster's state count.
+	 * began_file_ns is that start time, in cluster time.
 	 */
 	uint64_t newest_hold;
 	int64_t began_file_ns;
@@ -184,12 +186,13 @@ struct deleg_mount {
 		bool is_sent;
 	} cached;
 	/*
-	 * Rule H13 says that unsent changes never take effect after another
-	 * client's change in the same directory. This is the id of the last
-	 * delegation whose cached file data is not checked against that rule. A
-	 * delegation is exempt in three cases: it ended within its lease, a
-	 * batch arrived after the cluster had ended it by force, or the mount
-	 * crashed.
+	 * The id of the latest delegation whose cached file data is not checked
+	 * against rule H13.
+	 *
+	 * That rule says that unsent changes never take effect after another
+	 * client's change in the same directory. The check is skipped in three
+	 * cases: the delegation ended within its lease, a batch arrived after
+	 * the cluster had ended the delegation by force, or the mount crashed.
 	 */
 	uint64_t released_hold;
 	/*
@@ -234,9 +237,9 @@ bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv);
 
 /*
- * Call it when `change`, made through `mount`, is acknowledged. It records in
- * the history which changes other mounts had not yet sent for the same
- * directories.
+ * Call it when `mount` has acknowledged `change` to a program. Other mounts may
+ * still have unsent changes for the same directories. This records in the
+ * history that `change` has overtaken those.
  */
 void deleg_mount_overtake(const struct deleg_mount *mount,
 			  const struct deleg_change *change);

@@ -44,9 +44,8 @@ struct entry {
 	 */
 	uint32_t voters, before;
 	/*
-	 * Only for KIND_SETTING, an entry that changes the lease duration.
-	 * Earlier entries may have leases that still run. This is the longest
-	 * duration among those leases.
+	 * Only for KIND_SETTING, an entry that changes the lease duration: the
+	 * longest duration of any earlier lease that may still be running.
 	 */
 	int64_t past_ns;
 	/* D, the lease duration that the log sets up to and including this
@@ -74,10 +73,9 @@ struct term {
 	 */
 	bool settled;
 	/*
-	 * A new leader normally waits until the previous leader's lease has
-	 * ended. If this leader skipped that wait, this is the term of that
-	 * lease; otherwise 0. No term between that term and this one may have a
-	 * leader.
+	 * The term of the previous leader, if this leader did not wait for that
+	 * leader's lease to end; otherwise 0. No term between that term and
+	 * this one may have a leader.
 	 */
 	uint64_t skipped_from;
 	/*
@@ -109,8 +107,8 @@ struct node {
 	uint64_t config;
 	uint64_t commit;
 	/*
-	 * If its log is damaged: the term of each entry before the damage, by
-	 * index.
+	 * Only for a node whose log was damaged: the terms that its entries had
+	 * before the damage, by log index.
 	 */
 	uint64_t *acked;
 	uint64_t acked_last; /* last index of `acked`; 0 if undamaged */

@@ -48,7 +48,10 @@ struct subject {
 	 */
 	long (*look)(const struct view *view);
 	long period;
-	/* A path that must be in the kernel's cache before a change. */
+	/*
+	 * The path that the test expects in the kernel's cache before a change.
+	 * Otherwise the test could not find a stale answer.
+	 */
 	const char *lent;
 	int count_flags; /* open flags for keeping "count" open, or CLOSED */
 };
