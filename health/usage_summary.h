@@ -31,9 +31,9 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes);
 int64_t usage_summary_snapshot_period_ns(const DistributedFs__Schedules *plan);
 
 /*
- * usage_summary_shrunk() writes a warning about the backup that
- * run->large_backup names. That backup will expire, although it may hold data
- * that the newer backups lack. Returns `text`.
+ * usage_summary_shrunk() writes a warning into `text`, and returns `text`. The
+ * warning says that the backup run->large_backup will expire, although it may
+ * hold data that the newer backups lack.
  */
 #define USAGE_SUMMARY_SHRUNK_BYTES 288
 const char *usage_summary_shrunk(const DistributedFs__Schedules *run,

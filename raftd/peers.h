@@ -61,8 +61,10 @@ struct peers_events {
 			size_t bytes);
 	/* A peer says that we are no member as of this log entry. */
 	void (*removed)(void *ctx, uint32_t node, uint64_t index);
-	/* A peer says that this node was a voter, so it must have lost its
-	 * log. */
+	/*
+	 * A peer reports that this node was a voter before. This node does not
+	 * remember that, so it must have lost its log.
+	 */
 	void (*forgotten)(void *ctx, uint32_t node);
 	/* A peer forwards a question for the leader. The callback must call
 	 * peers_answer() before it returns. */
@@ -143,9 +145,10 @@ const struct links *peers_links(const struct peers *peers);
 void peers_drop_entries(struct peers *peers);
 
 /*
- * Returns a running count of the bytes that TCP has delivered to the node.
- * Bytes count only while more entries are queued for it, so the growth between
- * two calls shows the link's rate.
+ * Returns a running count of the bytes that TCP has delivered to the node. Only
+ * bytes that are delivered while further entries wait in the queue are counted.
+ * The link is fully used at those times, so the count's growth between two
+ * calls shows the link's rate.
  */
 uint64_t peers_carried_bytes(struct peers *peers, uint32_t node);
 

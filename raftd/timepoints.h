@@ -35,9 +35,10 @@ void timepoints_add(struct timepoints *points, uint64_t first_index,
 		    uint64_t index, struct bytes image);
 
 /*
- * Chooses up to three points: the last one before entry first_index, the point
- * after that one, and the newest point. Returns how many were chosen. They are
- * valid until the next call.
+ * A point converts the timestamps of log entries into the time that users see.
+ * This function chooses up to three points: the last one before the entry
+ * first_index, the next one, and the newest one. Returns how many were chosen.
+ * They are valid until the next call.
  */
 size_t timepoints_choose(struct timepoints *points, uint64_t first_index,
 			 struct bytes chosen[TIMEPOINTS_CHOSEN]);

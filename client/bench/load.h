@@ -15,7 +15,11 @@
 enum load_op {
 	LOAD_PUT,   /* replace a small file in one step */
 	LOAD_LREAD, /* read that file, linearizably */
-	LOAD_SREAD, /* read that file; the data may be up to stale_ns old */
+	/*
+	 * Read the small file that LOAD_PUT writes. The data may be up to
+	 * stale_ns old.
+	 */
+	LOAD_SREAD,
 };
 
 struct load {

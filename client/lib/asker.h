@@ -13,10 +13,10 @@
 #include "proto/files.pb-c.h"
 
 /*
- * The state of a change that waits for another host to return a delegation (an
- * exclusive right to files). Such a change can *give way*: it fails with
- * TIMEDOUT, certainly without effect, and the caller repeats it later. So the
- * wait occupies no worker thread, mutex or sequence number (M11).
+ * The state of a change that needs files which another host holds exclusively
+ * (a delegation). Instead of blocking, such a change can *give way*: it fails
+ * with TIMEDOUT, certainly without effect. The caller repeats it later. So the
+ * wait for that host occupies no worker thread, mutex or sequence number (M11).
  */
 struct holder_wait {
 	/*

@@ -106,8 +106,11 @@ static void end_hang(struct raft *raft)
 				    FITNESS_HANG_MAX_NS);
 	const int64_t hung_ns = MIN(present_hang_ns(raft), most_ns);
 
-	/* Ignore a hang that is much shorter than the remembered one. Recording
-	 * it would restart the fading of the remembered length. */
+	/*
+	 * The node remembers how long its storaged has hung, and that value
+	 * decays with time. Ignore a new hang that is much shorter, because
+	 * recording it would restart the decay.
+	 */
 	if (2 * hung_ns <= past_ns)
 		return;
 	raft->fitness.hung_ns = MAX(hung_ns, past_ns);
@@ -183,9 +186,11 @@ void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match)
 {
 	struct fitness_peer *known = &peer->progress.fitness;
 
-	/* The follower now has the entries that it missed while it was silent.
-	 * The entries appended meanwhile have waited behind those, so their
-	 * delay says nothing about its disk either. */
+	/*
+	 * A follower that was unreachable has now received the entries that it
+	 * missed. Newer entries were queued behind those. So do not use the
+	 * delay of the newer entries to measure the follower's disk either.
+	 */
 	if (known->missed && match >= known->untimed_index) {
 		known->untimed_index = log_last_index(&raft->log);
 		known->missed = false;
@@ -240,9 +245,9 @@ static int64_t proven_ns(const struct raft *raft,
 
 /*
  * Returns a lower bound for the time that a peer's disk needs for a write,
- * without the round trip. The wait of an entry that the peer has not stored yet
- * counts too, once it has lasted FITNESS_LASTS_NS. After that long, a leader
- * with such a disk would hand over.
+ * without the round trip. It is based on recent writes, and on the oldest entry
+ * that the peer has not stored yet. That entry counts only once it has waited
+ * FITNESS_LASTS_NS, the time after which a leader with a slow disk hands over.
  */
 static int64_t peer_proven_ns(const struct raft *raft, const struct peer *peer)
 {
@@ -426,9 +431,10 @@ static bool most_contradict(const struct raft *raft)
 }
 
 /*
- * Returns true if our storaged's present hang is at least twice as long as the
- * recent hangs on the successor `best`. So when all nodes are slow, each
- * hand-over needs a longer hang than the last.
+ * Compares the present hang of our storaged with the recent hangs on the
+ * successor `best`. Returns true if ours is at least twice as long. So when all
+ * nodes are slow, each hand-over of leadership needs a longer hang than the
+ * last.
  *
  * A successor without file data (a witness) would soon hand the lead back to
  * this node. In that case the present hang must also be twice as long as this
@@ -458,9 +464,12 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 		reasons &= ~RAFT_UNFIT_CLOCK;
 	if (most_contradict(raft))
 		reasons |= RAFT_UNFIT_CONTRADICTED;
-	/* A much slower disk at the successor cancels most reasons to hand
-	 * over. Our bad links stay a reason, because the time measured for the
-	 * successor's disk includes the delay on those links. */
+	/*
+	 * If the successor's disk is much slower than ours, drop most reasons
+	 * to hand the lead over. But keep the reason that our network links are
+	 * bad. Such links also make the successor's disk look slow, because we
+	 * measure it over them.
+	 */
 	if (is_much_slower(peer_proven_ns(raft, peer), fitness_disk_ns(raft)))
 		reasons &= RAFT_UNFIT_HOST | RAFT_UNFIT_LINK;
 	if (peer->disk.count > 0 &&
@@ -601,8 +610,10 @@ const char *raft_unfit_text(uint32_t unfit)
 	return "";
 }
 
-/* Returns true if the peer came back from a silence FITNESS_LASTS_NS ago or
- * more, and has not caught up yet. */
+/*
+ * Returns true if the peer was unreachable, has been back for at least
+ * FITNESS_LASTS_NS, and has not caught up with the log yet.
+ */
 static bool catches_up(const struct raft *raft, const struct peer *peer)
 {
 	const struct progress *p = &peer->progress;

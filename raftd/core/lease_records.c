@@ -87,8 +87,10 @@ static void record_absent(struct raft *raft)
 		const struct progress *p = &raft->peers[i].progress;
 		bool is = is_away(raft, i);
 
-		/* A voter that is back stays listed as absent until it asks for
-		 * a lease. */
+		/*
+		 * A voter that answers again stays on the list of absent voters
+		 * until it asks for a reader lease.
+		 */
 		news |= is != p->absent && (is || p->reader.asks);
 		away |= (uint32_t)(is || (p->absent && !p->reader.asks)) << i;
 	}

@@ -1,5 +1,7 @@
-/* Keeps this node's own interval for cluster time (its reckoning), and chooses
- * the time at which a new leader's timeline starts. */
+/*
+ * Keeps this node's own lower and upper bound for the present cluster time (its
+ * reckoning). Also chooses the cluster time from which a new leader continues.
+ */
 #include "raftd/core/present.h"
 
 #include <stdlib.h>
@@ -10,9 +12,12 @@
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
-/* Voters guess the time from their wall clocks, and their guesses arrive late.
- * So our own guess is preferred if it is ahead of the median by at most this
- * much. */
+/*
+ * When no node knows cluster time, a new leader takes the median of the voters'
+ * guesses from their wall clocks. Those guesses are a little old when they
+ * arrive. So the leader uses its own guess if that is ahead of the median by at
+ * most this much.
+ */
 #define WALL_AGREES_NS NS_PER_SEC
 
 static int64_t steady_ns(const struct raft *raft)
@@ -52,9 +57,11 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
-/* Returns the wall clock's time, or UTC from the time reference if that proves
- * the wall clock wrong. The error of a wrong wall clock says nothing about its
- * value after the next boot. */
+/*
+ * Returns the present date and time. That is the wall clock, unless it is far
+ * from the UTC of the time reference; then it is that UTC. A wrong wall clock
+ * is not used, because it may have another error after the next boot.
+ */
 static int64_t date_ns(const struct raft *raft)
 {
 	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_SAME_NS
@@ -69,9 +76,9 @@ static bool is_lead(int64_t lead_ns)
 
 /*
  * Returns cluster time minus the wall clock; 0 if the wall clock shows no
- * plausible date. The difference may have any size. A change of the date moves
- * the wall clocks and the times of files, but not the internal time that
- * leaders stamp on entries.
+ * plausible date. Cluster time here is the internal time that leaders stamp on
+ * entries. The difference may have any size, because that internal time does
+ * not follow when the wall clocks are set. Only the times of files do.
  */
 static int64_t wall_lead_ns(const struct raft *raft)
 {
@@ -325,9 +332,11 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 	if (m->time.answers == present->question)
 		present->answered = true;
-	/* The leader's clock defines cluster time. If our own interval
-	 * contradicts the leader's answer, our own clock has jumped, so take
-	 * the answer. */
+	/*
+	 * This node's own bounds for cluster time may contradict the leader's
+	 * answer. The leader's clock defines cluster time, so our clock must
+	 * then have jumped. Use the answer instead.
+	 */
 	if (reckoning_is_bounded(&told) &&
 	    known.time.low_ns > told.time.high_ns)
 		present->known = told;

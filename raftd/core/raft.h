@@ -38,9 +38,11 @@
 
 struct raft;
 
-/* A point on the cluster's timeline. Each leader's raw clock carries the
- * timeline for one epoch, whose number is that leader's term (CONSENSUS.md
- * I1). */
+/*
+ * A timestamp of a log entry. Each leader takes timestamps from its own raw
+ * clock, plus an offset. `epoch` is that leader's term, and so says whose clock
+ * was used (CONSENSUS.md I1).
+ */
 struct raft_stamp {
 	uint64_t epoch; /* the term of the leader whose clock made the stamp */
 	int64_t ts_ns;	/* strictly rises along the log (I4) */
@@ -78,10 +80,15 @@ struct raft_entry {
  */
 struct raft_handover {
 	uint64_t old_epoch;	 /* 0 if no earlier epoch is known */
-	/* The old epoch's time at the instant of the hand-over; empty if it is
-	 * not known. */
+	/*
+	 * The time by the previous leader's clock at the instant when the new
+	 * leader's clock took over; empty if it is not known.
+	 */
 	struct interval old;
-	int64_t new_ts_ns;	 /* the new epoch's time at the same instant */
+	/*
+	 * The time by the new leader's clock at the instant when it took over.
+	 */
+	int64_t new_ts_ns;
 	/* The most by which two raw clocks' rates differ, as the new leader has
 	 * configured it. */
 	uint32_t max_rate_ppb;
@@ -103,9 +110,9 @@ struct raft_lease {
 	struct raft_stamp stamp; /* the stamp of that entry */
 	int64_t duration_ns;	 /* of each lease; 0 if leases are off */
 	/*
-	 * The lease duration may have been longer before this setting. Once the
-	 * setting's entry is older than past_ns, the leases of all earlier
-	 * entries are over.
+	 * How long the leases of earlier entries may still last, counted from
+	 * this setting's entry. It is needed because an earlier setting may
+	 * have had a longer duration.
 	 */
 	int64_t past_ns;
 };
@@ -117,9 +124,12 @@ void raft_lease_encode(const struct raft_lease *lease,
 RFS_MUST_USE enum rfs_err raft_lease_decode(const void *image, size_t bytes,
 					    struct raft_lease *lease);
 
-/* A window is what the log says about leases up to one index: the lease
- * setting, and the last hand-over records, which convert older stamps. Each
- * snapshot carries the window of its index (I9). */
+/*
+ * The log's lease state at one index, called a window. It has the lease
+ * duration in force, and the records of the last changes of leader. Those
+ * records convert earlier leaders' timestamps to the newest leader's clock.
+ * Each snapshot carries the window of its index (I9).
+ */
 #define RAFT_HANDOVERS_MAX 4
 struct raft_window {
 	struct raft_lease lease;
@@ -233,8 +243,8 @@ struct raft_now {
 };
 
 /*
- * The host may fail to notice that the machine was suspended, but only while
- * all such suspends together are shorter than this.
+ * A limit for suspends of the machine that the caller of the core may miss. It
+ * must notice them once their total length reaches this value.
  */
 #define RAFT_SLEEP_UNSEEN_NS 200000
 
@@ -243,8 +253,10 @@ enum raft_trust {
 	RAFT_TRUST_NONE = 0,
 	/* only a lower bound; both ends of the interval are equal */
 	RAFT_TRUST_AT_LEAST = 1,
-	/* An interval, but this node's clock was disrupted since it was
-	 * measured. */
+	/*
+	 * The node has a lower and an upper bound. But its clock may have
+	 * jumped since it measured them.
+	 */
 	RAFT_TRUST_DOUBTED = 2,
 	RAFT_TRUST_SURE = 3,
 };
@@ -273,7 +285,10 @@ struct raft_memo {
  * in messages of earlier releases. */
 struct raft_time {
 	uint64_t question;
-	/* The sender knows an interval for the time of this term's leader. */
+	/*
+	 * True if the sender has a lower and an upper bound for the clock of
+	 * this term's leader.
+	 */
 	bool knows;
 	uint64_t answers;
 	enum raft_trust trust;
@@ -316,8 +331,11 @@ enum raft_founding_phase {
 	/* May vote. This is also the phase of a node that joined a cluster, and
 	 * of a log from a release without phases. */
 	RAFT_FOUNDED = 0,
-	/* May not vote: one of the cluster's first nodes (founders) with an
-	 * empty disk. It may be new or may have lost its log. */
+	/*
+	 * May not vote. This node is one of the cluster's first nodes
+	 * (founders), and its disk is empty. It cannot tell yet whether the
+	 * cluster is new, or whether it has lost its log.
+	 */
 	RAFT_FRESH = 1,
 	/*
 	 * May not vote yet. All of the cluster's first nodes have answered that
@@ -361,8 +379,11 @@ struct raft_floor {
 	uint64_t term;
 };
 
-/* Bits that say why a node is unfit to lead (fitness.h). The host reports the
- * first three and the last three; the core finds the others. */
+/*
+ * Bits that say why a node is unfit to lead (fitness.h). The caller of the core
+ * reports the first three bits and the last three, by RAFT_EV_HOST. The core
+ * finds the others.
+ */
 #define RAFT_UNFIT_DISK_FULL	1u  /* its log cannot grow */
 /* Its storaged is gone, or is restoring a snapshot. */
 #define RAFT_UNFIT_UNSERVED	2u
@@ -377,7 +398,7 @@ struct raft_floor {
 /* Set on a follower: its clock contradicts the timestamps of the leader's
  * entries. */
 #define RAFT_CONTRADICTS	64u
-/* Each quorum that the node could form needs a bad link. */
+/* The node cannot reach a quorum without using a bad network link. */
 #define RAFT_UNFIT_LINK		128u
 /* Not a fault: the node reaches a quorum over good links. */
 #define RAFT_LINKS_GOOD		256u
@@ -401,7 +422,10 @@ struct raft_went_back {
 	/* The index that the follower had acknowledged; 0 if this node never
 	 * saw the follower lose entries. */
 	uint64_t acknowledged_index;
-	/* the follower still held at most this entry */
+	/*
+	 * The highest index that the follower may still have had when its loss
+	 * of entries was found.
+	 */
 	uint64_t held_index;
 	int64_t raw_ns;
 };
@@ -464,10 +488,10 @@ struct raft_message {
 			 * pre-vote. Voters do not read this flag. */
 			bool transfer;
 			/*
-			 * The candidate's release knows that followers' answers
-			 * (promises) can renew a leader's lease. As leader, the
-			 * candidate will wait for such a lease to end before it
-			 * commits (G8).
+			 * True if the candidate's software version supports
+			 * leases that followers renew by their answers
+			 * (promises). As leader, such a candidate waits for a
+			 * lease of that kind to end before it commits (G8).
 			 */
 			bool promises;
 			uint64_t last_index;
@@ -495,9 +519,11 @@ struct raft_message {
 			/* The previous entry's stamp; 0 if it is not told. */
 			int64_t previous_ts_ns;
 			uint64_t commit_index;
-			/* The number of the leader's present request for
-			 * answers. A follower that echoes it confirms that the
-			 * sender still leads. */
+			/*
+			 * The leader numbers its requests for answers; this is
+			 * the present number. A follower that echoes it
+			 * confirms that the sender still leads.
+			 */
 			uint64_t round;
 			const struct raft_entry *entries;
 			uint32_t count;
@@ -509,8 +535,10 @@ struct raft_message {
 			int64_t rest_ns;
 			/* The interval of heartbeats; 0 if it is not told. */
 			int64_t interval_ns;
-			/* Some member may need the log from this entry on; 0 if
-			 * that is not told. */
+			/*
+			 * The lowest log index that some member may still need;
+			 * 0 if the leader does not tell it.
+			 */
 			uint64_t needed_index;
 			struct raft_budget budget;
 			/*
@@ -520,8 +548,11 @@ struct raft_message {
 			 * will wait for that lease (renewal.h).
 			 */
 			int64_t renewal_ns;
-			/* Commits are late, but the majority is catching up
-			 * (U-11). */
+			/*
+			 * True if a commit is late, but the followers that it
+			 * needs are still making progress. Such a delay is not
+			 * treated as an outage (U-11).
+			 */
 			bool catching_up;
 		} append;
 		struct {
@@ -544,8 +575,10 @@ struct raft_message {
 			/* The length of the longest recent hang of the sender's
 			 * storaged (fitness.h). */
 			int64_t hung_ns;
-			/* The sender takes no more entries before its next
-			 * snapshot. */
+			/*
+			 * True if the sender's log is full. It accepts no more
+			 * entries until it has taken a snapshot.
+			 */
 			bool full;
 			/* the sender still fetches committed file data */
 			bool filling;
@@ -570,14 +603,19 @@ struct raft_message {
 			 */
 			bool promises;
 			/*
-			 * The end of the leader's lease, echoed from its last
-			 * request for a renewal; 0 if there was none. The echo
+			 * The time up to which the leader last asked to renew
+			 * its lease, on the leader's raw clock; 0 if it has not
+			 * asked. By sending this time back, the follower
 			 * promises that a new leader will wait for that lease.
 			 */
 			int64_t renewal_ns;
-			/* The number of the sender's session: a time in which
-			 * it follows one leader without a break. A reader lease
-			 * ends with its session (readers.c). */
+			/*
+			 * The number of the sender's present session. A session
+			 * is a period in which a follower follows one leader
+			 * without a break. The follower's right to answer reads
+			 * itself (its reader lease) ends with the session
+			 * (readers.c).
+			 */
 			uint64_t session;
 			/* The sender's log agrees with the leader's up to here,
 			 * durable or not. UINT64_MAX means that the sender gave
@@ -593,7 +631,10 @@ struct raft_message {
 			/* the present raw time of the asker */
 			int64_t raw_ns;
 			uint64_t received_index;
-			/* the read must not renew the leader's lease (G6) */
+			/*
+			 * True if this read must not cause a renewal of the
+			 * leader's lease (G6).
+			 */
 			bool is_patient;
 		} read_index;
 		struct {
@@ -602,8 +643,10 @@ struct raft_message {
 			uint64_t index;
 			/* The entry at `index` is not known to be committed. */
 			bool in_limbo;
-			/* The length of the granted reader lease, counted from
-			 * raw_ns. */
+			/*
+			 * How long the follower may answer reads itself (its
+			 * reader lease), counted from raw_ns.
+			 */
 			int64_t remaining_ns;
 			/* The time of the asker's question, on the asker's raw
 			 * clock. */
@@ -783,10 +826,13 @@ struct raft_event {
 	union {
 		const struct raft_message *message; /* RECEIVE */
 		struct {
-			/* PERSISTED names the entry by index and term, so that
-			 * a truncated entry never counts. After it was told to
-			 * truncate or reset, the host reports only entries that
-			 * it wrote afterwards. */
+			/*
+			 * For RAFT_EV_PERSISTED: the last entry that is
+			 * durable. Its term is given too, so that a truncated
+			 * entry never counts. After a truncation or reset of
+			 * the log, the caller reports only entries that it has
+			 * written since then.
+			 */
 			uint64_t index;
 			uint64_t term;
 		} persisted;
@@ -796,7 +842,10 @@ struct raft_event {
 		} propose;
 		struct {
 			uint64_t id; /* READ: comes back in effects.reads */
-			/* the read must not renew the lease (G6) */
+			/*
+			 * True if this read must not cause a renewal of the
+			 * leader's lease (G6).
+			 */
 			bool is_patient;
 		} read;
 		struct {
@@ -869,10 +918,13 @@ struct raft_read_done {
 	uint64_t id;
 	enum rfs_err err;
 	uint64_t index;
-	/* If not 0, the entry at `index` is not known to be committed, and may
-	 * never be. It is in the log of the leader of limbo_term. The read need
-	 * not wait for that entry if no command up to there can change the
-	 * answer (G5). */
+	/*
+	 * A new leader's log may have entries of earlier leaders that are not
+	 * known to be committed, and may never be. If the entry at `index` is
+	 * one of them, this is the new leader's term; otherwise it is 0. The
+	 * read need not wait for that entry if no command up to there can
+	 * change its answer (G5).
+	 */
 	uint64_t limbo_term;
 	bool by_lease; /* the read was answered without a message */
 };
@@ -881,11 +933,14 @@ struct raft_read_done {
  * belong to the core, and are valid until the next step. Fields that this step
  * does not use are zero. */
 struct raft_effects {
-	/* If the index is not 0, the leader's log contradicts entries that are
-	 * committed here (E7). The host then carries out no other effect. It
-	 * stores this value as the hard state's floor, the entry that the log
-	 * must reach again. It then discards log and snapshot, and starts
-	 * again. */
+	/*
+	 * An order to discard the log; its index is 0 if there is no such
+	 * order. It is given if the leader's log contradicts entries that are
+	 * committed here (E7). The caller then carries out no other effect. It
+	 * stores this value in the hard state as `floor`, the entry that the
+	 * log must reach again. It then discards log and snapshot, and starts
+	 * again.
+	 */
 	struct raft_floor contradicted_floor;
 
 	bool hard_state_changed; /* make the next five fields durable first */
@@ -895,8 +950,11 @@ struct raft_effects {
 	 * new leader uses its voters' values to prove that no other node has
 	 * led since the last entry of its log (I10). */
 	uint64_t supported_term;
-	/* The last entry that was durable before the disk lost entries; index 0
-	 * if nothing is lost, or all is back. */
+	/*
+	 * If the disk has lost entries: the last entry that was durable before
+	 * the loss. Its index is 0 if nothing was lost, or if all lost entries
+	 * were received again.
+	 */
 	struct raft_floor floor;
 	struct raft_founding founding;
 
@@ -931,9 +989,12 @@ struct raft_effects {
 	const struct raft_read_done *reads;
 	uint32_t read_count;
 
-	/* Entries up to this index may leave the disk; 0 if there are no new
-	 * ones. A snapshot covers them and they are durable, so this may come
-	 * later than the snapshot's event. */
+	/*
+	 * Entries up to this index may be deleted from the disk; 0 if this step
+	 * frees none. An entry is freed once a snapshot covers it and it is
+	 * durable. So this effect may come some steps after the event that
+	 * reported the snapshot.
+	 */
 	uint64_t compact_to;
 
 	int64_t deadline_raw_ns; /* always set: when the next TICK is due */
@@ -983,26 +1044,36 @@ struct raft_config {
 	uint64_t inflight_bytes_max;
 	uint64_t log_entries_max; /* kept in memory between snapshots */
 	uint64_t log_bytes_max;
-	/* The real capacity of the log in memory, if it is above
-	 * log_entries_max and log_bytes_max. A follower needs the extra room
-	 * for entries that were under way when its log became full, and for
-	 * entries that no snapshot can free. */
+	/*
+	 * The memory that is allocated for the log. These values apply only if
+	 * they exceed log_entries_max and log_bytes_max. A follower needs the
+	 * extra room for entries that were under way when its log became full,
+	 * and for entries that no snapshot can free.
+	 */
 	uint64_t log_entries_capacity, log_bytes_capacity;
-	/* This many of the entries that a snapshot covers, and at most this
-	 * many bytes, stay in memory while there is room. */
+	/*
+	 * After a snapshot, the last entries that it covers stay in memory
+	 * while there is room. These two fields limit the number and the total
+	 * size of those entries.
+	 */
 	uint64_t margin_entries, margin_bytes;
 	bool recalls; /* the host answers effects.recalls */
 	uint64_t seed;
 	struct story story;
 };
 
-/* What the disk held at the start: the hard state, the snapshot and the
- * entries. The entries are in order and without a gap, and the first index is
- * at most snapshot.index + 1. They are copied; of those that the snapshot
- * covers, only the last margin_entries are. If the entry at snapshot.index has
- * another term than the snapshot, all entries are skipped. If the log on the
- * disk does not lead up to what is kept, the first step's effects reset it. All
- * zero describes an empty node that may vote. */
+/*
+ * What the disk held at the start: the hard state, the snapshot and the
+ * entries. All zero describes an empty node that may vote.
+ *
+ * The entries must be in order and without a gap, and the first index is at
+ * most snapshot.index + 1. The core copies them. Of the entries that the
+ * snapshot covers, it copies only the last margin_entries. It skips all entries
+ * if the one at snapshot.index has another term than the snapshot.
+ *
+ * The log on the disk may not lead up to what the core keeps. The effects of
+ * the first step then reset that log.
+ */
 struct raft_restart {
 	uint64_t term;
 	uint32_t voted_for;
@@ -1116,18 +1187,27 @@ enum raft_standing {
 
 /* What determines the election timeout. */
 enum raft_timeout_from {
-	/* The configured minimum: the measurements alone give a shorter
-	 * timeout. */
+	/*
+	 * The timeout is the configured minimum, because the measurements would
+	 * give a shorter one.
+	 */
 	RAFT_TIMEOUT_FLOOR = 0,
-	/* The configured maximum: a quorum's round trips are not known. */
+	/*
+	 * The timeout is the configured maximum, because the round trips to a
+	 * quorum are not known.
+	 */
 	RAFT_TIMEOUT_UNMEASURED = 1,
 	RAFT_TIMEOUT_ROUND_TRIP = 2, /* ten times the round trip to a quorum */
 	RAFT_TIMEOUT_SILENCES = 3,   /* twice the leader's usual silence */
-	/* The configured maximum: round trips or the leader's silences alone
-	 * give a longer timeout. */
+	/*
+	 * The timeout is the configured maximum, because the measurements would
+	 * give a longer one.
+	 */
 	RAFT_TIMEOUT_CEILING = 4,
-	/* Three times the minimum, until the leader's usual silence is
-	 * known. */
+	/*
+	 * The timeout is three times the configured minimum. That holds until
+	 * this node has measured the usual gaps between the leader's messages.
+	 */
 	RAFT_TIMEOUT_LEARNING = 5,
 };
 
@@ -1139,27 +1219,36 @@ struct raft_heartbeat {
 		RAFT_HEARTBEAT_UNKNOWN = 0,  /* no leader has announced one */
 		/* `node` is the leader that announced it */
 		RAFT_HEARTBEAT_LEADER = 1,
-		/* The configured minimum: the round trips alone give a shorter
-		 * interval. */
+		/*
+		 * The interval is the configured minimum, because the round
+		 * trips would give a shorter one.
+		 */
 		RAFT_HEARTBEAT_FLOOR = 2,
 		RAFT_HEARTBEAT_NETWORK = 3,  /* the round trips of `node` */
 		/* `node` has not reported its election timeout */
 		RAFT_HEARTBEAT_UNTOLD = 4,
-		/* halved: the clock of `node` has no error bound */
+		/*
+		 * The interval is halved, because the clock of `node` has no
+		 * error bound.
+		 */
 		RAFT_HEARTBEAT_UNSYNCED = 5,
-		/* halved: the error bound of `node` is too wide */
+		/*
+		 * The interval is halved, because the error bound of the clock
+		 * of `node` is too wide.
+		 */
 		RAFT_HEARTBEAT_BOUND = 6,
 	} from;
 	uint32_t node;
 };
 
-/* The state that the consensus page and `raftfs status` show.
+/*
+ * The state that the consensus page (shared memory) and `raftfs status` show.
  *
- * lease_until_raw_ns is the last instant on this node's raw clock at which a
- * local read is allowed (G3 and G4 on the leader, L4 on a follower).
- * shm/conspage.h has the check. A process that reads by this lease sends a
- * RAFT_EV_READ once less than half of D is left. So the lease is renewed as
- * long as there are reads (G6).
+ * A node may answer reads locally up to lease_until_raw_ns on its raw clock (G3
+ * and G4 on the leader, L4 on a follower). shm/conspage.h has the check. A
+ * process that reads by this lease sends a RAFT_EV_READ once less than half of
+ * the lease's duration is left. So the lease is renewed as long as there are
+ * reads (G6).
  */
 struct raft_view {
 	enum raft_role role;
@@ -1181,16 +1270,23 @@ struct raft_view {
 	uint64_t first_bytes, commit_bytes;
 	/* the leader's limit on the rate of log traffic */
 	struct raft_budget budget;
-	/* Some member may need the log from this entry on; 0 if that is not
-	 * known. */
+	/*
+	 * The lowest log index that some member may still need; 0 if that is
+	 * not known.
+	 */
 	uint64_t needed_index;
-	/* On the leader: peers that catch up from the disk or by a snapshot
-	 * need the log from this entry on; UINT64_MAX if there are none.
-	 * catchup_raw_ns is when one of them last began or advanced. */
+	/*
+	 * On the leader: the lowest log index needed by the peers that catch up
+	 * from the disk or by a snapshot. It is UINT64_MAX if there is no such
+	 * peer. catchup_raw_ns is the last time at which such a peer began to
+	 * catch up, or made progress.
+	 */
 	uint64_t catchup_index;
 	int64_t catchup_raw_ns;
-	/* Commits are late, but a majority answers and is catching up
-	 * (U-11). */
+	/*
+	 * True if a commit is late, but the nodes that it needs are still
+	 * making progress. Such a delay is not treated as an outage (U-11).
+	 */
 	bool catching_up;
 	/* On the leader: the last command of earlier leaders that is not known
 	 * to be committed; 0 if there is none. It stays the same until an entry
@@ -1199,9 +1295,11 @@ struct raft_view {
 	/* On the leader, last_index. On a follower, the last entry that is
 	 * known to match the leader's log. */
 	uint64_t received_index;
-	/* storaged should get the entries up to this index even before they are
-	 * committed, because a read by lease must know what they may change.
-	 * Never below commit_index. */
+	/*
+	 * The last entry that storaged should get now, whether it is committed
+	 * or not. A read by lease must know what the uncommitted entries may
+	 * change. The value is never below commit_index.
+	 */
 	uint64_t early_index;
 	/* The entry that a damaged log must reach again; index 0 if no damage
 	 * is being repaired. */
@@ -1229,24 +1327,29 @@ struct raft_view {
 	 * stamped it; 0 if the log is empty. If it equals `term`, the raw clock
 	 * of `leader` defines cluster time. */
 	uint64_t epoch;
-	/* On the leader: its raw time at the epoch's first instant. */
+	/*
+	 * On the leader: the raw time at which its clock began to define
+	 * cluster time.
+	 */
 	int64_t epoch_raw_ns;
-	/* On the leader: the timeline's value at that instant. */
+	/* On the leader: the cluster time at the raw time epoch_raw_ns. */
 	int64_t epoch_ts_ns;
 	/*
-	 * On the leader: the amount by which it advanced cluster time by the
-	 * voters' wall clocks, because all nodes had been down (I4).
+	 * If all nodes were down, the next leader estimates the time that has
+	 * passed from the voters' wall clocks (I4). On that leader, this is the
+	 * amount that it added to cluster time.
 	 */
 	int64_t epoch_guessed_ns;
 	/*
-	 * On the leader: clients must not see the time of its clock yet. First
-	 * a quorum must know bounds for that time, so that a successor can
-	 * continue above it (I14).
+	 * On a new leader: true while clients must not see the time of its
+	 * clock. First a quorum must know bounds for that time, so that the
+	 * next leader can continue from a later time (I14).
 	 */
 	bool epoch_hidden;
 	/*
-	 * The last leader's term (epoch) for whose clock this node has upper
-	 * and lower bounds, even without timesyncd; 0 if there is none.
+	 * The term of the last leader for whose clock this node has a lower and
+	 * an upper bound; 0 if there is none. The core keeps such bounds even
+	 * without timesyncd.
 	 */
 	uint64_t reckoned_epoch;
 	int64_t election_timeout_ns;
@@ -1255,7 +1358,10 @@ struct raft_view {
 	 * not known. */
 	int64_t rtt_quorum_ns;
 	enum raft_rtt_from rtt_quorum_from; /* the source of rtt_quorum_ns */
-	/* The usual longest silence of a leader; 0 if it is not known yet. */
+	/*
+	 * The longest gap between two messages of a leader that is normal here
+	 * (detector.h); 0 if it is not known yet.
+	 */
 	int64_t leader_silence_ns;
 	/* The longest silence of the present leader; 0 if there was none
 	 * yet. */
@@ -1271,9 +1377,15 @@ struct raft_view {
 	uint32_t heartbeat_node;
 	/* The next heartbeat may come this much later than usual (idle.h). */
 	int64_t rest_ns;
-	bool idle;	 /* no client of this node needs the log */
-	/* A client needed the log lately. Unlike `idle`, this is also valid if
-	 * heartbeat_idle_ns is 0. */
+	/*
+	 * True if this node lets the cluster rest, because none of its clients
+	 * has recently needed the log (idle.h).
+	 */
+	bool idle;
+	/*
+	 * True if a client has recently needed the log. Unlike `idle`, this
+	 * field is also valid if heartbeat_idle_ns is 0.
+	 */
 	bool has_clients;
 	/* The usual time until an entry is durable here; 0 if it is not
 	 * known. */
@@ -1339,8 +1451,11 @@ struct raft_view {
 		uint64_t reader_leases;	  /* reader leases granted (L1) */
 		/* Commits that waited for the holder of a reader lease (L2). */
 		uint64_t commits_waited_reader;
-		/* Terms whose first commit did not wait, because the old leader
-		 * gave up its lease or died (I10, I11). */
+		/*
+		 * The number of terms in which this node could commit without
+		 * waiting for the old leader's lease. The old leader had given
+		 * that lease up, or had died (I10, I11).
+		 */
 		uint64_t leases_given_up;
 		/* hand-overs that this node decided on by itself */
 		uint64_t handed_over;

@@ -81,8 +81,9 @@ bool store_probe_is_current(const struct store_probe *store_probe);
  */
 bool store_probe_is_same_store(const struct store_probe *store_probe);
 /*
- * Returns true if store_probe_is_current() and store_probe_is_same_store() are
- * both true, and the last probe found the cluster's object `identity`.
+ * Returns true if the last probe found the cluster's object `identity` in the
+ * bucket, and that result still applies. It applies while
+ * store_probe_is_current() and store_probe_is_same_store() are both true.
  */
 bool store_probe_is_good(const struct store_probe *store_probe);
 /*

@@ -89,11 +89,13 @@ void backfill_restart(struct backfill *backfill,
 bool backfill_is_whole(const struct backfill *backfill);
 
 /*
- * Used while the object store is being turned off, and nodes fetch their data
- * back from it. That is the mode RETURNING, which was set at the log index
- * mode_index. Returns the serial number of the last walk over the chunk ids if
- * it found every chunk on this disk, and 0 otherwise. The walk must have begun
- * in that mode, while no local copies were being evicted.
+ * When the object store is being turned off (the mode RETURNING), each node
+ * fetches its data back from it. This function tells whether this node has
+ * finished. mode_index is the log index at which that mode was set.
+ *
+ * If the last walk over the chunk ids found every chunk on this disk, returns
+ * that walk's serial number; otherwise 0. A walk counts only if it began in
+ * that mode, while no local copies were being evicted.
  */
 uint64_t backfill_found_all(const struct backfill *backfill,
 			    uint64_t mode_index);
@@ -127,9 +129,9 @@ uint64_t backfill_missing(const struct backfill *backfill);
 void backfill_awaited(const struct backfill *backfill, struct id_spans *ids);
 
 /*
- * Returns true if only chunks that no node has seem to be missing here. It
- * compares the number of missing chunks with the number that the last walk over
- * the chunk ids found lost on all nodes.
+ * Returns true if all chunks that this node lacks seem to be lost, that is, no
+ * other node has them either. The function only compares two counts: the chunks
+ * missing here, and those that the last walk over the chunk ids found lost.
  */
 bool backfill_lacks_only_lost(const struct backfill *backfill);
 

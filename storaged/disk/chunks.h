@@ -85,10 +85,11 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
 /*
- * Several chunks share one file (a bundle), which is synced at the end. It is
- * also synced early, whenever this many chunks are unsynced. That happens once
- * in a full group of chunks. The early sync shortens the final one, for which a
- * program may be waiting, because a virtual disk caches all data until a flush.
+ * Several chunks share one file (a bundle), which is synced after the last of
+ * them. The file is also synced whenever this many chunks are unsynced; that
+ * happens once for a full group of chunks. Without this early sync, a virtual
+ * disk would cache all the data until the final sync. The final sync would then
+ * take longer, and a program may be waiting for it.
  */
 #define CHUNKS_UNSYNCED_MAX 36u
 

@@ -24,7 +24,7 @@ struct packrecord_head {
 	uint32_t data_crc;
 };
 
-/* Bytes that a record with that much data takes in the file. */
+/* Returns the size in the file of a record that has data_bytes of data. */
 uint64_t packrecord_bytes(uint32_t data_bytes);
 
 /*

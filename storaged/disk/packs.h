@@ -225,8 +225,8 @@ bool packs_block_checkpoints(const struct packs *packs);
 bool packs_compact(struct packs *packs, uint64_t bytes_max);
 
 /*
- * Compaction must keep pace with new writes. Returns how many additional bytes
- * it has to copy because of the puts since the last call.
+ * Returns how many additional bytes compaction must copy to keep pace with new
+ * writes. The result covers the records that were put since the last call.
  */
 uint64_t packs_take_debt_bytes(struct packs *packs);
 

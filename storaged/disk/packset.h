@@ -23,7 +23,11 @@ struct pack {
 	struct indexfile *index;
 	struct packindex table;
 	struct pack_counts live;
-	bool is_unreadable; /* the index is damaged, and the scan has failed */
+	/*
+	 * True if the pack's index is damaged, and a scan of the pack to
+	 * rebuild the index has failed.
+	 */
+	bool is_unreadable;
 
 	uint32_t number;
 	int fd; /* -1 while the file is closed */
@@ -47,8 +51,8 @@ struct pack {
 	 */
 	bool failed;
 	/*
-	 * If records of this pack were replaced by newer ones in other packs:
-	 * the sequence number of the sync that will make the newer records
+	 * The number of the sync that this pack waits for. When a record here
+	 * is replaced by one in a newer pack, that sync makes the new record
 	 * durable.
 	 */
 	uint64_t needed_sync;

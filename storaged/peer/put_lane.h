@@ -80,10 +80,10 @@ struct put_news {
 	/* This is the last report for the chunk; its struct pass is freed. */
 	bool is_last;
 	/*
-	 * The number of bytes that the direct peer has received on this
-	 * connection, of any chunk, since put_lane_open() was called for this
-	 * chunk. The sender measures the link's speed by it. It is set only in
-	 * that peer's PUT_ARRIVED.
+	 * A byte count from which the sender computes the link's speed. It is
+	 * what the directly connected peer has received since put_lane_open()
+	 * was called for this chunk. Bytes of other chunks on the connection
+	 * count too. The field is set only in that peer's PUT_ARRIVED.
 	 */
 	uint64_t carried_bytes;
 };

@@ -43,7 +43,10 @@ struct sickness {
  */
 void sickness_probe_disk(struct sickness *sickness);
 
-/* Reads the disk once more, and then calls done() on the loop. */
+/*
+ * Starts a new test read of the disk on a worker thread. Calls done() on the
+ * event loop when that read has returned.
+ */
 void sickness_await_disk(struct sickness *sickness, void (*done)(void *ctx),
 			 void *ctx);
 

@@ -28,9 +28,10 @@
 /* A zeroed struct means that no session was heard yet. */
 struct pacer {
 	/*
-	 * The "pacer", a session whose renewals wait only PACER_SHORT_NS for
-	 * those of other sessions. It is a session with the shortest timeout,
-	 * and life_ns is that timeout.
+	 * The session that is chosen as the "pacer": its renewals are delayed
+	 * by at most PACER_SHORT_NS, and those of other sessions by
+	 * PACER_LONG_NS. The pacer is a session with the shortest timeout.
+	 * life_ns is that timeout.
 	 */
 	uint64_t session;
 	int64_t life_ns;
@@ -39,7 +40,10 @@ struct pacer {
 	 * the pacer.
 	 */
 	int64_t until_raw_ns;
-	/* No other session's keep-alive is expected after this time. */
+	/*
+	 * The raw time until which keep-alives of sessions other than `session`
+	 * are expected.
+	 */
 	int64_t others_until_raw_ns;
 };
 

@@ -172,8 +172,9 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 	if (aim->has_learnt)
 		aim->rate_ppb = aim->learnt_ppb;
 	/*
-	 * aim->line spreads a leap second over several seconds. Do not copy it
-	 * to aim->held meanwhile, or the copy would keep a part of that second.
+	 * Near a leap second, aim->line applies that second gradually. Do not
+	 * save the line in aim->held during that time, or the saved copy would
+	 * keep a part of the leap second.
 	 */
 	if (aim->holds &&
 	    leap_phase_at(raw_ns + aim->line.offset_ns) != LEAP_FAR)
@@ -321,10 +322,12 @@ bool aim_shift(const struct aim *aim, const struct layers *layers,
 }
 
 /*
- * Returns `time` as a substitute for UTC, to be served to NTP clients with a
- * fixed and unproven error. Returns an UNSYNCED clock if `time` is no plausible
- * date. It does so too if this host's wall clock is far from `time`, and it is
- * still undecided which of the two is right.
+ * Returns a clock that NTP clients get in place of UTC. It shows `time`, with a
+ * fixed error bound that is not proven.
+ *
+ * The result is UNSYNCED if `time` is no plausible date. It is also UNSYNCED
+ * while `time` and this host's wall clock are far apart, and it is not yet
+ * decided which of them is right.
  */
 static struct timesync_clock stand_in(const struct aim *aim,
 				      const struct timesync_clock *time,
@@ -379,14 +382,20 @@ struct timesync_clock aim_served(const struct aim *aim,
 				aim->kind != AIM_NONE ? &aim->line
 						      : &fallback->shown,
 				server->wall_offset_ns);
-	/* If the cluster's time is far from this UTC, the cluster's hosts have
-	 * refused this UTC. Do not serve it. */
+	/*
+	 * This host has measured UTC, but follows the cluster's time. If the
+	 * two are far apart, the cluster's hosts have refused that UTC. Do not
+	 * serve it to NTP clients then.
+	 */
 	if (interval_is_empty(interval_intersect(
 		    timesync_clock_at(&utc, raw_ns),
 		    interval_widen(aim_at(aim, raw_ns), ORPHAN_DISTANCE_NS))))
 		return unsynced;
-	/* A root delay above zero tells clients that this is UTC, not a
-	 * substitute. */
+	/*
+	 * Report a root delay above zero. That tells NTP clients that this time
+	 * is really UTC, and not the substitute that is served when UTC is
+	 * lost.
+	 */
 	utc.part_delay_ns = MAX(utc.part_delay_ns, 1);
 	return stated(aim, utc);
 }

@@ -16,7 +16,10 @@
  * time, the difference (the residual) is not noise.
  */
 #define SURE_SIGMAS 3.0
-/* The largest fraction of such a residual that is corrected in one second. */
+/*
+ * The largest fraction of the clock's error that is corrected in one second,
+ * when that error is too large to be noise.
+ */
 #define FASTEST_RATE 0.7
 
 void discipline_configure(struct discipline *discipline, double adjustment_rate,
@@ -84,8 +87,8 @@ static double clip(double v, double limit)
 }
 
 /*
- * Adds the correction that was slewed between the last update and raw_ns to the
- * budget that limits the slews of an hour.
+ * Slewing may correct only a limited amount in each hour. This function charges
+ * the amount slewed between the last update and raw_ns to that budget.
  */
 static void settle(struct discipline *discipline, int64_t raw_ns)
 {

@@ -1,11 +1,14 @@
-/* The mean queue of each direction, measured without any fit.
+/*
+ * Estimates the mean queueing delay of packets in each direction, without
+ * fitting a model of the clock.
  *
- * Round trips tell only the sum of both directions' queues. But over three
- * successive points of one direction, a clock is nearly a straight line. So the
- * middle point's distance from the line through the other two (its "bend")
- * comes from that direction's queues alone.
+ * Round trips tell only the sum of both directions' delays. So each direction
+ * is examined alone. A point is the time difference that one packet has
+ * measured. Without queueing, three successive points would lie nearly on a
+ * straight line. So the middle point's distance from the line through the other
+ * two (its "bend") comes from that direction's queues alone.
  *
- * Statistics only. No bound rests on anything here.
+ * These are only statistics. No error bound depends on them.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_QUEUES_H
 #define RAFTFS_TIMESYNCD_CORE_QUEUES_H
@@ -29,8 +32,10 @@ struct queues_way {
 struct queues {
 	struct queues_way upper, lower;
 	uint32_t number; /* The number of the newest point, from 1 on. */
-	/* The two directions' mean queues differ by more than chance
-	 * explains. */
+	/*
+	 * True if the mean queueing delays of the two directions differ by more
+	 * than chance explains.
+	 */
 	bool lopsided;
 };
 

@@ -89,8 +89,10 @@ bool schedule_is_reachable(const struct schedule *schedule);
 int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
 			   int64_t target_bound_ns, int64_t sync_interval_ns);
 
-/* Like schedule_steady_ns(), for fast polling of the one peer from which the
- * bound comes. The result is at least SCHEDULE_GAP_NS, and has no upper limit.
+/*
+ * Returns a polling interval like schedule_steady_ns(), but for fast polling of
+ * the one peer that determines this node's error bound. The result is at least
+ * SCHEDULE_GAP_NS, and has no upper limit.
  */
 int64_t schedule_fast_ns(int64_t fixed_ns, int64_t growth_ppb,
 			 int64_t target_bound_ns);

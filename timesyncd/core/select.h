@@ -33,9 +33,12 @@ struct select_voice {
 
 enum select_verdict {
 	SELECT_NOTHING,	   /* there is no usable claim, not even our own */
-	/* `truth` is an interval on which the claims agree */
+	/* The nodes' intervals agree, and the result is in `truth`. */
 	SELECT_AGREED,
-	/* Only our own last interval, extrapolated to now, is left. */
+	/*
+	 * Too few peers confirm the time. The result is our own last interval,
+	 * extrapolated to now.
+	 */
 	SELECT_ALONE,
 	/* The leader or a majority contradicts our own interval. */
 	SELECT_SELF_BROKE,

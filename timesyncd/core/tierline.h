@@ -11,8 +11,10 @@
 
 #include "timesyncd/core/follower.h"
 
-/* Returns a new instance with the settings of `first`; NULL if memory runs out.
- * Free it with timesync_free(). */
+/*
+ * Returns a second instance of the clock core, with the settings of the main
+ * instance `first`; NULL if memory runs out. Free it with timesync_free().
+ */
 struct timesync *tierline_new(const struct timesync *first, int64_t raw_ns);
 
 /* Gives the instance `line` new settings. `config` is that of the main

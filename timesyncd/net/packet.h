@@ -59,9 +59,10 @@ struct packet_answer {
 	uint64_t previous_nonce;
 	int64_t previous_t3_ns;
 	/*
-	 * The server's report of an earlier exchange in the opposite direction,
-	 * in which the server asked. It has that exchange's nonce (0 if there
-	 * is none), its T1, and the time from T1 to T4.
+	 * These fields describe an earlier exchange in the opposite direction,
+	 * in which the server was the asker. They are its nonce (0 if there was
+	 * none), the time T1 at which its request left, and the time from T1
+	 * until its reply arrived.
 	 */
 	uint64_t asked_nonce;
 	int64_t asked_t1_ns;

@@ -24,9 +24,11 @@ struct clockbound_host {
 	const struct timesync_clock *(*clock)(void *ctx);
 	/* The rate at which this daemon slews the wall clock, either way. */
 	int64_t (*pace_ppb)(void *ctx);
-	/* If this is not NULL, the bound refers to the clock that it returns,
-	 * and not to UTC. That clock orders events among the nodes
-	 * (core/pledge.h). */
+	/*
+	 * An optional callback that returns the clock which orders events among
+	 * the nodes (core/pledge.h). If it is set, the published error bound is
+	 * relative to that clock, and not to UTC.
+	 */
 	struct timesync_clock (*pledged)(void *ctx, int64_t raw_ns);
 };
 
@@ -45,7 +47,10 @@ struct clockbound {
 	 * the wall clock's rate.
 	 */
 	struct stamps last;
-	/* that measured rate; -1 before the first result */
+	/*
+	 * By how much the wall clock's measured rate differs from the raw
+	 * clock's, either way; -1 while there is no measurement.
+	 */
 	int64_t pace_ppb;
 	int64_t ordered_ppb; /* host.pace_ppb() at the last write */
 	/*

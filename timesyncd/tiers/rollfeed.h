@@ -1,6 +1,9 @@
-/* A node's storaged tells its timesyncd the members and the clients that have
- * joined: a Roll of proto/membership.proto, whole, on each new link and at each
- * change. The last Roll stays valid while storaged is away. */
+/*
+ * Receives the list of the members and of the clients that have joined. The
+ * node's storaged sends the whole list (a Roll, proto/membership.proto) on each
+ * new connection and after each change. The last list stays valid while
+ * storaged is down.
+ */
 #ifndef RAFTFS_TIMESYNCD_TIERS_ROLLFEED_H
 #define RAFTFS_TIMESYNCD_TIERS_ROLLFEED_H
 

@@ -82,9 +82,9 @@ struct backup_in;
  */
 struct backup_in *backup_in_open(const char *path);
 /*
- * Opens a backup without reading its metadata, to read file contents whose
- * offsets a later backup gives. The file must begin like a backup, or be empty.
- * Prints no error.
+ * Opens a backup without reading its metadata. Use it when a later backup
+ * refers to file contents in this one by their offsets. The file must begin
+ * like a backup, or be empty. Prints no error.
  */
 struct backup_in *backup_in_open_bare(const char *path);
 void backup_in_close(struct backup_in *in);

@@ -26,7 +26,10 @@
  */
 struct backup_end {
 	uint64_t manifest_at; /* offset of the manifest's tar header */
-	/* Size of the archive before the last member. */
+	/*
+	 * The size of the archive without its last tar member, which holds this
+	 * record.
+	 */
 	uint64_t bytes;
 	uint64_t crc64;		 /* CRC of those bytes */
 	uint64_t manifest_crc64; /* CRC of the manifest's text alone */
@@ -64,9 +67,10 @@ struct backup_seal {
 	uint64_t index_crc64;
 	uint64_t first_crc64; /* CRC of the archive's second block */
 	/*
-	 * A copy of the archive's end record. If this seal is inside the
-	 * archive, end.crc64 covers only the bytes before the seal, because an
-	 * archive cannot contain its own CRC.
+	 * A copy of the archive's end record, which describes the whole
+	 * archive. But if this copy is itself stored inside the archive,
+	 * end.crc64 covers only the bytes before this struct. An archive cannot
+	 * contain its own CRC.
 	 */
 	struct backup_end end;
 };
@@ -97,8 +101,11 @@ bool backup_index_find_spare(int fd, uint64_t size, struct backup_seal *seal);
  */
 bool backup_index_mend(const char *archive);
 
-/* The first returns the path of an existing archive's index file, the second
- * the path for a new archive's. The caller frees the result. */
+/*
+ * backup_index_path() returns the path of an existing archive's index file.
+ * backup_index_new_path() returns the path to use for the index file of a new
+ * archive. The caller frees the result.
+ */
 char *backup_index_path(const char *archive);
 char *backup_index_new_path(const char *archive);
 

@@ -38,9 +38,9 @@ struct backup_label {
 	uint32_t keep;
 	uint32_t periods[SCHEDULE_KINDS];
 	/*
-	 * True if the label file's third line begins at the offset where this
-	 * release would write it. That line can then be rewritten without the
-	 * first two.
+	 * True if the first two lines of the label file are exactly as this
+	 * release would write them. The rest of the file can then be rewritten
+	 * in place, without those lines.
 	 */
 	bool is_aligned;
 	/*
@@ -48,7 +48,10 @@ struct backup_label {
 	 * made here.
 	 */
 	unsigned long first_own;
-	/* When the owner took the directory from another cluster. */
+	/*
+	 * The time at which the owning cluster took this backup directory over
+	 * from another cluster.
+	 */
 	int64_t taken_ns;
 	/*
 	 * The lineages (ids) of the clusters that have recently lost the

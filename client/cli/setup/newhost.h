@@ -142,7 +142,10 @@ void newhost_drop_key(struct newhost *host);
  * key is used. */
 RFS_MUST_USE int newhost_next_key(struct newhost *host, const char *ending);
 bool newhost_has_next_key(const struct newhost *host, const char *ending);
-/* Undoes newhost_next_key(), and loads the key of key_file again. */
+/*
+ * Goes back to the host's present key: undoes newhost_next_key(), and loads the
+ * key from key_file again.
+ */
 RFS_MUST_USE int newhost_present_key(struct newhost *host);
 /*
  * Moves the key from newhost_next_key(), if any, to key_file. The file keeps

@@ -140,8 +140,9 @@ void balance_read(struct balance *balance, size_t bytes, int64_t begun_ns,
 		  int64_t now_ns);
 
 /*
- * Returns true, only once, if the move to this node has made reads much slower.
- * The caller then leaves that node.
+ * Compares the read speed before and after the client's move to `node`. Returns
+ * true if reads have become much slower; the caller then leaves that node. Each
+ * move is judged only once.
  */
 bool balance_judge_move(struct balance *balance, size_t node, int64_t now_ns);
 

@@ -100,8 +100,11 @@ void requests_admit_one(void);
  * requests that were set aside. Call it repeatedly until it returns true. */
 bool requests_are_quiet(void);
 
-/* Makes the pause last until the next requests_pause(). Returns false if the
- * pause has already ended. */
+/*
+ * Removes the time limit of the present pause in reading requests. The pause
+ * then lasts until the next requests_pause(). Returns false if the pause has
+ * already ended.
+ */
 RFS_MUST_USE bool requests_seal(void);
 
 /* --- in the next process --- */
@@ -128,9 +131,9 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
 bool requests_was_unanswered(uint64_t id);
 
 /*
- * A request that the previous process left unanswered may be executed again.
- * Returns the record of how far the change of request `id` has got, or NULL if
- * that request will not be executed again. Call it before any thread reads
+ * The mount's previous process may have left the request `id` unanswered. If
+ * this process will execute that request again, returns the record of how far
+ * its change has got. Otherwise returns NULL. Call it before any thread reads
  * requests.
  */
 struct saved_call *requests_find_left(uint64_t id);

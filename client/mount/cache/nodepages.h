@@ -37,9 +37,11 @@ struct nodepages_stripe {
 
 struct nodepages {
 	struct nodepages_stripe stripes[NODEPAGES_STRIPES + 1];
-	/* Held while the pages are replaced. Mutexes are not fair: without
-	 * `replacing`, nodepages_wait() would lock its stripe again before
-	 * nodepages_use() gets that stripe. */
+	/*
+	 * Held while the pages are replaced. It keeps nodepages_wait() from
+	 * locking its stripe again at once. Mutexes are not fair, so
+	 * nodepages_use() might otherwise never get that stripe.
+	 */
 	pthread_mutex_t replacing;
 	struct raftfs *fs;
 	/*
@@ -101,8 +103,10 @@ bool nodepages_is_marked(struct nodepages *pages, uint64_t hash,
  */
 bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 		    int64_t timeout_ns);
-/* Returns the log index up to which the coherence page shows all changes; 0 if
- * there are no pages. */
+/*
+ * Returns the log index up to which the node has recorded all changes in its
+ * shared memory (the coherence page); 0 if the mount has no shared pages.
+ */
 uint64_t nodepages_complete(struct nodepages *pages);
 
 /* Returns an upper bound for the present file time, which is the cluster's

@@ -40,11 +40,16 @@ typedef void page_cache_done(void *ctx);
  * that is under way. Both waits can depend on a READ that waits for a commit.
  */
 #define PAGE_CACHE_WAIT_NS NS_PER_SEC
-/* The time allowed from the start of a buffered write(2) until its first
- * request reaches the mount. That request, a GETXATTR, "announces" the write.
+/*
+ * How long the mount allows for a buffered write(2) to send its first request
+ * after it has begun. That request is a GETXATTR, and is said to "announce" the
+ * write.
  */
 #define PAGE_CACHE_ANNOUNCE_NS (2 * NS_PER_MS)
-/* The time allowed from a reply until the waiting program has run. */
+/*
+ * How long the mount assumes that a program may need, after a reply, until it
+ * runs again and the kernel has acted on that reply.
+ */
 #define PAGE_CACHE_RUN_NS (50 * NS_PER_MS)
 
 struct page_cache_range {
@@ -95,9 +100,12 @@ enum page_cache_state {
 	/* The pages are old. Call page_cache_refresh() before a read may go
 	 * on. */
 	PAGE_CACHE_OLD,
-	/* The pages are old, but the caller must not drop them. The kernel
-	 * needs the size in this reply, and would ignore the reply after a
-	 * drop. The new size makes the kernel drop the pages itself. */
+	/*
+	 * The cached pages are out of date, but the caller must not drop them.
+	 * The reply has a new file size, which makes the kernel drop them
+	 * itself. After a drop by the caller, the kernel would ignore the reply
+	 * and miss that size.
+	 */
 	PAGE_CACHE_RESIZED,
 	/* The reply would raise the size that the kernel knows. If a program
 	 * can read the file, call page_cache_refresh() before the reply.
@@ -107,15 +115,21 @@ enum page_cache_state {
 
 /* The request that a reply with attributes answers. */
 enum page_cache_request {
-	/* The kernel always accepts this reply, and does not compare it with
-	 * the old attributes. */
+	/*
+	 * A SETATTR. The kernel always accepts the attributes in its reply, and
+	 * does not compare them with the old ones.
+	 */
 	PAGE_CACHE_SETATTR,
-	/* A request by path. The kernel may check permissions with the reply.
-	 * stat(2) gets the size even if the kernel otherwise ignores the
-	 * reply. */
+	/*
+	 * A request that names the file by its path. The kernel may check
+	 * permissions with the reply. stat(2) returns the size in the reply
+	 * even if the kernel does not store the reply's attributes.
+	 */
 	PAGE_CACHE_BY_NAME,
-	/* GETATTR for read(2), write(2) or lseek(2), which then use the
-	 * kernel's size. */
+	/*
+	 * A GETATTR that the kernel sends for read(2), write(2) or lseek(2).
+	 * These calls then use the file size that the kernel has stored.
+	 */
 	PAGE_CACHE_BY_DESCRIPTOR,
 };
 
@@ -148,10 +162,13 @@ void page_cache_resize(struct page_cache *pages,
  * O_APPEND and without direct_io. */
 void page_cache_expect_append(struct page_cache *pages, uint64_t ino);
 
-/* Call at an OPEN; `version` is the file's present version. Returns true if the
- * kernel may keep its pages. Otherwise the kernel drops them, and the first
- * READ through `description` proves that it has done so. Descriptions are
- * numbered from 1, and no number is reused. */
+/*
+ * Call at an OPEN; `version` is the file's present version. Returns true if the
+ * kernel may keep the file's cached pages. After false, the reply makes the
+ * kernel drop them. The mount knows that this has happened when the first READ
+ * of this open file arrives. `description` is the open file's number; numbers
+ * begin at 1 and are never reused.
+ */
 bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
 		     uint64_t description);
 
@@ -168,10 +185,13 @@ struct page_cache_short_read {
 	uint64_t bytes;
 };
 
-/* Call for a READ into the kernel's pages that has reached the end of the file.
- * Returns true if the READ may get a short reply. Returns false if it must
- * fail, because the kernel would show zeros between the file's end and its own
- * larger size (M7). Such a READ is read-ahead, so no program gets the error. */
+/*
+ * Call for a READ that fills the kernel's page cache and has reached the end of
+ * the file. Returns true if the READ may get a short reply. Returns false if
+ * the READ must fail instead. That is so if the kernel believes that the file
+ * is longer, and would show zeros after the real end (M7). Only read-ahead
+ * fails in this way, so no program gets the error.
+ */
 bool page_cache_may_end(struct page_cache *pages,
 			const struct page_cache_short_read *read);
 
@@ -179,8 +199,11 @@ bool page_cache_may_end(struct page_cache *pages,
 bool page_cache_is_shorter(struct page_cache *pages,
 			   const struct raftfs_attr *attr);
 
-/* Returns true if a reply is about to lower the size that the kernel knows. A
- * drop now would make the kernel ignore that reply. */
+/*
+ * Returns true if a reply is about to lower the file size that the kernel
+ * knows. If the mount dropped the file's pages now, the kernel would ignore
+ * that reply.
+ */
 bool page_cache_is_shrinking(struct page_cache *pages,
 			     const struct raftfs_attr *attr);
 

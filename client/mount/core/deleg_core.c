@@ -159,7 +159,10 @@ void deleg_core_resume(struct deleg_core *core,
 	core->number = progress.number;
 	core->done = progress.done;
 	core->outbox = *outbox;
-	/* The dead process may have returned the delegation already. */
+	/*
+	 * The mount's previous process has died, and may have returned the
+	 * delegation before that.
+	 */
 	core->may_end = true;
 	core->change++;
 	core->effects |= DELEG_CORE_FLUSH | DELEG_CORE_SAVE;
@@ -184,12 +187,13 @@ bool deleg_core_waits_for_room(const struct deleg_core *core)
 }
 
 /*
- * Returns the number of the last change that the cluster must have before it
- * can answer correctly about this inode.
+ * Before a request about this inode goes to the cluster, some of the mount's
+ * unsent changes must be there. Returns the number of the last such change.
  *
- * While the delegation is ENDING, this is simply the last of all changes,
- * because that state is normally short. The state can last long if the changes
- * wait for free disk space. The result is then the last change of this inode.
+ * While the delegation is ENDING, the result is the last of all changes,
+ * because that state is normally short. But the state can last long if the
+ * changes wait for free disk space. The result is then the last change of this
+ * inode.
  */
 static uint64_t deleg_core_change_of(struct deleg_core *core, uint64_t ino)
 {
@@ -241,8 +245,11 @@ uint64_t deleg_core_barrier_begin(struct deleg_core *core,
 				  const DistributedFs__FileRequest *request,
 				  bool mutation)
 {
-	/* An update of the access time need not wait for all changes, because
-	 * it applies only to the version of the file that was read. */
+	/*
+	 * An update of the access time need not wait until all delegated
+	 * changes are committed. It names the version of the file that was
+	 * read, and has no effect on any other version.
+	 */
 	const bool needs_all =
 		request->op != OP(ACCESSED) &&
 		(mutation || request->ino == 0 || request->op == OP(STATFS));

@@ -332,9 +332,10 @@ bool lent_names_wait_anew(const struct lent_names *lent,
 }
 
 /*
- * The waiting GETATTR stops waiting for a change of names once a later change
- * has begun. The kernel locks the directory for each change, so it must have
- * finished the earlier one.
+ * A directory's GETATTR may have to wait until the kernel has finished a change
+ * of the directory's names. That wait is over once a later change has begun.
+ * The kernel locks the directory for each change, so it must have finished the
+ * earlier one.
  */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
@@ -365,8 +366,10 @@ void lent_names_dropped(struct lent_names *lent, uint64_t dir, const char *name,
 		remove_name(lent, found);
 }
 
-/* A name that was recorded during the check was not compared with the cluster.
- * If there is such a name, the directory's names still do not count as right.
+/*
+ * Call it after the directory's cached names were compared with the cluster.
+ * They now count as right, unless a name was added during the comparison. Such
+ * a name was not compared.
  */
 void lent_names_checked(struct lent_names *lent, struct lent_dir *dir,
 			const struct lessee_look *look, uint64_t numbers)

@@ -47,8 +47,8 @@ struct deleg_state {
 	 */
 	int64_t slept_ns;
 	/*
-	 * The value of vmclock_marker() at that moment. Another value shows
-	 * that the virtual machine has migrated.
+	 * The value of vmclock_marker() when slept_ns was stored. A different
+	 * value shows that the virtual machine has migrated since.
 	 */
 	uint64_t vm_marker;
 	uint64_t suspend_count;
@@ -80,8 +80,10 @@ void deleg_state_unlock(struct deleg_state *deleg);
  * until_raw_ns had already come. */
 bool deleg_state_wait(struct deleg_state *deleg, int64_t until_raw_ns);
 
-/* Initializes a call for a request that the core fills in. Such a call does not
- * wait for delegated changes. */
+/*
+ * Initializes a call whose request the delegation's core will fill in. The call
+ * may overtake delegated changes that are not sent yet.
+ */
 void deleg_state_call_init(struct call *call);
 
 #endif

@@ -78,10 +78,10 @@ void atime_show(struct atime *atime, struct raftfs_attr *attr);
 void atime_stop(struct atime *atime);
 
 /*
- * Drops the file's unsent access time, because the mount has changed the file
- * under a directory delegation after the read. Asking atime.has_changed before
- * sending is not enough, because that callback forgets the change when the
- * delegation ends.
+ * Drops the file's unsent access time. Call it when the mount changes the file
+ * under a directory delegation, which makes the earlier read irrelevant. The
+ * callback atime.has_changed cannot replace this call, because it reports a
+ * change only until the delegation ends.
  */
 void atime_cancel(struct atime *atime, uint64_t ino);
 

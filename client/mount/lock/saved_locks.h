@@ -47,9 +47,11 @@ void saved_locks_read(const struct saved_locks *saved, struct locktable *table);
 /* Records that the new `session` has got the locks back. */
 void saved_locks_move(struct saved_locks *saved, uint64_t session);
 
-/* Offers a lock record to `saved` after a restart; saved->file must be set. If
- * the record is valid, `saved` takes it, *lock receives its lock, and the
- * result is true. Otherwise the record is freed. */
+/*
+ * After a restart of the mount, adds a lock record of the previous process to
+ * `saved`; saved->file must be set. If the record is valid, sets *lock to its
+ * lock and returns true. Otherwise frees the record and returns false.
+ */
 bool saved_locks_adopt(struct saved_locks *saved,
 		       struct mountstate_lock *record, struct lock *lock);
 

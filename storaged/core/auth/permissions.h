@@ -42,9 +42,12 @@ bool permissions_allow_by(const struct acl *acl,
 			  const struct command_user *user,
 			  const struct inode *inode, uint32_t wanted);
 
-/* Checks for changes of names. The caller first checks that the user may search
- * the parent. A new name then needs permissions_add(). A name that is removed
- * or replaced needs permissions_remove(). */
+/*
+ * These functions check whether a user may change the names in a directory. The
+ * caller first checks that the user may search that directory. It then calls
+ * permissions_add() for a new name, and permissions_remove() for a name that is
+ * removed or replaced.
+ */
 RFS_MUST_USE enum rfs_err permissions_add(struct kv *kv,
 					  const struct command_user *user,
 					  const struct inode *parent);

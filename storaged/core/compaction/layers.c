@@ -89,9 +89,9 @@ struct look {
 	struct chunkmap_extent last;
 	uint32_t joinable_count;
 	/*
-	 * The number of `items` that end in the examined range. At first they
-	 * are at the start of the array. That changes when extents from outside
-	 * the range are added and the array is sorted.
+	 * The number of `items` that end in the examined file range. They are
+	 * the first elements of `items`, but only until collect_neighbours()
+	 * adds other extents and sorts the array.
 	 */
 	uint32_t own_count;
 	uint32_t item_count;
@@ -237,10 +237,10 @@ static void collect_neighbours(struct look *l)
 	}
 	collect_until(l, to);
 	/*
-	 * Use the extents before the examined range only if there are few
-	 * enough to collect them all. COMMAND_RELOCATE reads a limited number
-	 * of extents, so with more of them it would stop before it reaches the
-	 * range.
+	 * Also collect the extents before the examined range, but drop them
+	 * again if there are too many. COMMAND_RELOCATE reads only a limited
+	 * number of extents. If it began with so many, it would stop before it
+	 * reaches the range.
 	 */
 	if (from < range.from && l->query->after_ns == 0) {
 		const uint32_t count = l->item_count;
@@ -471,9 +471,10 @@ static enum waste_need need_of(const struct look *l, enum group group,
 	enum waste_need need = plan_dead_need(sum);
 
 	/*
-	 * If the examined file range as a whole has few unused bytes, it is not
-	 * worth a log entry to copy a small part of it out of mostly unused
-	 * chunks.
+	 * Some chunks may be mostly unused, although the examined file range as
+	 * a whole has few unused bytes. Copying data out of those chunks would
+	 * free too little to be worth a log entry. So the urgency is limited to
+	 * that of the whole range.
 	 */
 	if (of_all < WASTE_DEAD)
 		need = MIN(need, of_all);
@@ -482,9 +483,10 @@ static enum waste_need need_of(const struct look *l, enum group group,
 	if (group != GROUP_ABOVE)
 		return need;
 	/*
-	 * The data of the oldest kept state is copied separately from later
-	 * writes. If the range has such data, it stays split into several
-	 * extents anyway. So a few splits do not justify a rewrite.
+	 * Compaction never puts data of the file's oldest kept state and later
+	 * writes into one chunk. So a range with such old data stays fragmented
+	 * even after a rewrite. Mild fragmentation then does not justify a
+	 * rewrite.
 	 */
 	return of_seams == WASTE_SEAMS && layer_of(&l->runs[0]) == LAYER_BASE
 		       ? WASTE_NONE

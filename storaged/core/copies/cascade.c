@@ -35,10 +35,13 @@
 #define PROVEN_CHUNKS	3u
 /*
  * A link counts as slow when it has made too little progress in MISSES_MAX
- * checks in a row. These checks take longer than sending one probe chunk, which
- * may briefly use most of a shared link. A check with far too little progress
- * counts WIDE_FACTOR times. Even then, the checks take longer than TCP's
- * shortest retransmission timeout.
+ * checks in a row. A check with far too little progress counts WIDE_FACTOR
+ * times.
+ *
+ * Two short delays must not make a link count as slow. First, a chunk that
+ * tests another route may briefly use most of a shared link; MISSES_MAX checks
+ * take longer than that. Second, TCP may wait for its shortest retransmission
+ * timeout; MISSES_MAX / WIDE_FACTOR checks take longer than that.
  */
 #define MISSES_MAX  12u
 #define WIDE_FACTOR 3u
@@ -178,9 +181,10 @@ bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns)
 }
 
 /*
- * Between two checks, the link must deliver all outstanding bytes, or reach
- * SLOW_PERCENT of the best measured rate. Failures are counted in checks, not
- * in time, because this node may have been paused.
+ * Each call is one check of the link. The link passes if it has delivered all
+ * bytes that were outstanding at the last check, or has reached SLOW_PERCENT of
+ * the best measured rate. The function counts failed checks and not elapsed
+ * time, because this node may have been paused.
  */
 bool cascade_hop_is_slow(struct cascade_hop *hop)
 {

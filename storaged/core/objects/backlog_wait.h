@@ -50,10 +50,10 @@ void backlog_wait_note_failed(struct backlog_wait *wait);
 bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes);
 
 /*
- * Returns true if the checkpoint should be abandoned and wait again. That is so
- * if it stopped waiting only because uploads of chunks failed, and those
- * uploads work again. Abandoning the checkpoint is then cheaper than finishing
- * it.
+ * A checkpoint normally waits for the uploads of chunks, but begins at once if
+ * those keep failing. Returns true if the checkpoint began for that reason, and
+ * the uploads now work again. The caller should then abandon the checkpoint and
+ * wait again, which is cheaper than finishing it.
  */
 bool backlog_wait_resumes(const struct backlog_wait *wait);
 

@@ -1,5 +1,8 @@
-/* The meta record of the state: the applied index, the next numbers to assign,
- * and totals. */
+/*
+ * struct meta, the one record of the replicated state that describes the state
+ * as a whole. It has the applied log index, the next numbers to assign, and
+ * totals.
+ */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_META_H
 #define RAFTFS_STORAGED_CORE_RECORD_META_H
 
@@ -27,12 +30,17 @@ struct meta_history {
 	uint64_t moment_count;
 	uint64_t snapshot_count;
 	uint64_t kept_bytes; /* bytes of chunks that only moments need */
-	int64_t window_ns;   /* the window's length; 0 if there is none */
-	int64_t step_ns;
-	int64_t since_ns; /* Log time at which the window was turned on. */
 	/*
-	 * Log time of the window's next moment; 0 if no file has changed since
-	 * the previous moment.
+	 * How long past states of the tree are kept (the retention window); 0
+	 * if there is no such window.
+	 */
+	int64_t window_ns;
+	int64_t step_ns;
+	/* Log time at which the retention window was turned on. */
+	int64_t since_ns;
+	/*
+	 * Log time at which the retention window next saves a state of the
+	 * tree; 0 if no file has changed since the last saved state.
 	 */
 	int64_t due_ns;
 	/*
@@ -41,20 +49,20 @@ struct meta_history {
 	 */
 	int64_t era_ns;
 	/*
-	 * The cluster time of the window's next moment. Not used while era_ns
-	 * is 0.
+	 * Cluster time at which the retention window next saves a state of the
+	 * tree. Not used while era_ns is 0.
 	 */
 	int64_t due_time_ns;
 	/*
-	 * A cluster keeps past states for a default period (the default window)
-	 * until the administrator sets another period. This is the log time at
-	 * which that default ended; INT64_MAX while it is in use, and 0 if it
-	 * never was.
+	 * The log time at which the default retention period was replaced. A
+	 * cluster keeps past states for that default period until the
+	 * administrator sets another one. The value is INT64_MAX while the
+	 * default is in use, and 0 if it never was.
 	 */
 	int64_t default_until_ns;
 	/*
-	 * Bytes of the old record values that are saved for the past states of
-	 * that default period (undo.h).
+	 * The size of the old record values that are saved for past states
+	 * while the default retention period applies (undo.h).
 	 */
 	uint64_t record_bytes;
 };
@@ -81,17 +89,20 @@ struct meta {
 	uint64_t chunk_bytes;
 	uint64_t session_count;
 	uint64_t trash_count;
-	/* Chunk ids below this were handed out before the members last changed.
-	 * No entry may name such an id for the first time, because its chunk
-	 * may not be on a majority of the present members (F1). */
+	/*
+	 * The lowest chunk id that was handed out after the members last
+	 * changed. A log entry must not introduce a chunk with a lower id,
+	 * because that chunk may not be on a majority of the present members
+	 * (F1).
+	 */
 	uint64_t stale_below;
 	uint64_t quota_count;
 	/* The number of delegations and leases, including ended ones
 	 * that still have records. */
 	uint64_t hold_count;
 	/*
-	 * The flags that inode.traits of any inode may have, such as
-	 * INODE_HAS_ACL.
+	 * The union of all flags that were ever set in inode.traits of an
+	 * inode, such as INODE_HAS_ACL.
 	 */
 	uint64_t traits;
 	struct meta_history history;

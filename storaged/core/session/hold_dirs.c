@@ -22,8 +22,8 @@
 
 #define RUNS_MAX     (DELEGATIONS_NAMES_MAX + 1)
 /*
- * The limit that applies instead of RUNS_MAX if the command lacks the flag
- * HOLD_TREE.
+ * The most ranges of inode numbers that a command without the flag HOLD_TREE
+ * adds to a delegation. With that flag, the limit is RUNS_MAX.
  */
 #define OLD_RUNS_MAX 128u
 #define LOOKS_MAX    16384u /* the most names that one walk reads */
@@ -111,10 +111,10 @@ static int compare_runs(const void *a, const void *b)
 }
 
 /*
- * Collects the inode numbers of the directory and its files, then sorts and
- * merges the ranges. Directory order scatters adjacent numbers, and each range
- * costs a search in every delegation. A command without HOLD_WALK keeps
- * directory order, because that order decides what the command recalls.
+ * Collects the inode numbers of the directory and its files as ranges. Then
+ * sorts the ranges and merges adjacent ones, because each range costs a search
+ * in every delegation. A command without HOLD_WALK skips the sorting: for such
+ * a command, the order of the directory's entries decides what is recalled.
  */
 static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 		   struct takings *takings)
@@ -363,9 +363,10 @@ static void climb(struct walk *walk, struct inode dir)
 }
 
 /*
- * Adds the directories around `dir` to the delegation, in two rounds. Only the
- * second round searches below directories that the delegation has already,
- * because it probably has most of those subtrees too.
+ * Adds the directories around `dir` to the delegation, in two rounds. The first
+ * round skips the subtrees of directories that are in the delegation already,
+ * because most of those subtrees probably are too. The second round searches
+ * them as well.
  */
 static void take_around(struct apply *a, uint64_t hold, const struct inode *dir,
 			bool only_recalls)
@@ -411,9 +412,9 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 }
 
 /*
- * Checks whether other sessions have delegations or leases on these inodes.
- * With HOLD_TREE the command waits for leases as a change does, so nobody gets
- * a new lease on these inodes meanwhile (K16).
+ * Checks whether other sessions have delegations or leases on these inodes. If
+ * the command has HOLD_TREE, it waits until those leases are returned. While it
+ * waits, nobody gets a new lease on these inodes (K16).
  */
 static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 {

@@ -37,21 +37,24 @@ struct lapsed {
 	uint64_t done;
 	int64_t since_ts_ns;
 	/*
-	 * `done` counts the changes that were applied under the delegation. If
-	 * the next change failed, this is its error, and no further changes are
-	 * accepted. Otherwise it is OK.
+	 * The error of the delegation's first failed change; OK if none has
+	 * failed. That change follows the `done` changes that were applied.
+	 * After a failure, no further changes are accepted.
 	 */
 	enum rfs_err failure;
 	/* The label of `session`, padded with zeros. */
 	uint8_t label[COMMAND_LABEL_MAX];
 	/*
-	 * True if another session's change to any of the inodes makes the
-	 * cluster refuse all late changes.
+	 * A mount may still send changes after it has lost its delegation. If
+	 * is_whole is true, the cluster refuses all of them once another
+	 * session has changed any of the delegation's inodes.
 	 */
 	bool is_whole;
 	/*
-	 * The session whose late changes other writers must wait for; it may
-	 * have ended. 0 if writers never wait for this delegation.
+	 * After a mount has lost its delegation, other writers may have to wait
+	 * until it has sent its remaining changes. This is the session that is
+	 * to send them; it may have ended. It is 0 if writers never wait for
+	 * this delegation.
 	 */
 	uint64_t guardian;
 	bool admits_removals;
@@ -80,18 +83,19 @@ void lapsed_reap(struct apply *a);
 RFS_MUST_USE bool lapsed_next(struct kv *kv, struct lapsed *lapsed);
 
 /*
- * Finds a delegation under which `session` may send changes late. The
- * delegation must have lapsed (been broken) or be able to lapse, and `session`
- * must have the same label as its holder.
+ * Finds the delegation `number`, if `session` may send the changes that were
+ * left when that delegation was broken. There are two conditions. The
+ * delegation has lapsed (been broken), or is able to lapse. And `session` has
+ * the same label (client name) as the delegation's holder.
  */
 RFS_MUST_USE bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 			      struct lapsed *lapsed);
 
 /*
- * The range of cluster time to which the file times in a remote client's
- * delegated changes are clamped (X8). It reaches from the start of the
- * delegation to now, with a margin for the error of the client's clock. A
- * delegation whose start is not recorded counts as having begun
+ * A remote client chooses the file times of the changes that it makes under a
+ * delegation. The cluster clamps those times to the range from the delegation's
+ * start to now (X8). The range has a margin for the error of the client's
+ * clock. A delegation whose start is not recorded counts as having begun
  * LAPSED_UNKNOWN_AGE_NS ago.
  */
 #define LAPSED_TIME_MARGIN_NS (60 * NS_PER_SEC)
@@ -152,11 +156,12 @@ void lapsed_note_change(struct apply *a,
 			const struct lapsed_subjects *subjects);
 
 /*
- * Records that a->command conflicts with the delegation `number`, which must
- * have is_whole and may still be intact. The cluster then refuses all changes
- * that the holder sends after losing the delegation. Set is_excused if the
- * command should have waited for the delegation but could not. An excused
- * conflict has no effect while the session that is to send those changes
+ * Records that a->command conflicts with the delegation `number`. If the holder
+ * loses that delegation, or has lost it, the cluster refuses all changes that
+ * the holder sends afterwards. The delegation must have is_whole.
+ *
+ * Set is_excused if the command should have waited for the delegation but could
+ * not. The holder's changes are then still accepted while their sending session
  * (lapsed.guardian) exists.
  */
 void lapsed_spoil(struct apply *a, uint64_t number, bool is_excused);
@@ -175,13 +180,17 @@ RFS_MUST_USE bool lapsed_is_spoiled(const struct apply *a,
  */
 RFS_MUST_USE enum rfs_err lapsed_admit_write(const struct apply *a);
 
-/* For a delegation without is_whole: returns true if another session has
- * changed a file that a->command changes. */
+/*
+ * Returns true if a->command changes a file that another session has changed
+ * since the delegation `number` was broken. Use it for delegations that record
+ * conflicts for each inode (is_whole is false).
+ */
 RFS_MUST_USE bool lapsed_conflicts(const struct apply *a, uint64_t number);
 
 /*
- * Ends the lapsed (broken) delegations whose `session` or `guardian` is this
- * session, so that they accept no more late changes.
+ * Ends each lapsed (broken) delegation that this session held, or whose
+ * remaining changes it was to send (`guardian`). The cluster then accepts no
+ * more changes under those delegations.
  */
 void lapsed_drop_session(struct apply *a, uint64_t session);
 

@@ -115,9 +115,10 @@ static void set_due(struct apply *a, int64_t after_ns)
 
 /*
  * Saves the state of the tree (a moment) at the end of an interval of the
- * retention window. The moment normally gets the planned log time, due_ns. But
- * due_ns can lie in the future, if the offset between log time and cluster time
- * has changed. The moment then gets an earlier log time; only the order of the
+ * retention window. The moment normally gets the log time due_ns, for which it
+ * was scheduled. But if the offset between log time and cluster time has
+ * changed, due_ns may still lie in the future. The moment then gets the log
+ * time just before this entry. That does no harm, because only the order of the
  * moments matters.
  */
 static void end_step(struct apply *a, int64_t unslewed_ns)
@@ -240,11 +241,13 @@ static void expire_undo_point(struct apply *a)
 }
 
 /*
- * The oldest saved state (moment) of the retention window is at first_ns.
- * Returns the log time after which it expires, or 0 if that is not known yet.
- * It expires when the next moment has reached the age window_ns, both by log
- * time and by cluster time. Log time is checked so that a step of cluster time
- * ends nothing early. Cluster time is checked because it may run more slowly.
+ * Returns the log time after which the oldest saved state (moment) of the
+ * retention window expires; 0 if that is not known yet. first_ns is that
+ * moment's log time.
+ *
+ * A moment expires when the next moment is window_ns old, both by log time and
+ * by cluster time. Log time is checked so that a step of cluster time ends
+ * nothing early. Cluster time is checked because it may run more slowly.
  */
 static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 			 int64_t first_ns)
@@ -525,10 +528,12 @@ enum rfs_err history_forget(struct apply *a)
 
 /*
  * Removes the saved state (moment) at ts_ns from the retention window. A
- * request for that time then gets the previous moment, at older_ns. So the
- * previous moment takes over the time of the next change, if it has none.
- * Otherwise such a request would wrongly be told that its answer is exact
- * (V14).
+ * request for that time then gets the previous moment, at older_ns.
+ *
+ * Each moment records in changed_ns when the tree first changed after it. If
+ * the previous moment records no change, it gets the removed moment's
+ * changed_ns. Otherwise a request for a time after that change would be told
+ * that its answer is exact (V14).
  */
 static bool thin_out(struct apply *a, int64_t older_ns, int64_t ts_ns)
 {

@@ -19,13 +19,18 @@
  */
 struct past {
 	uint64_t offset_max; /* content from this offset on is not needed */
-	/* Names that may still be skipped. At 0, a listing ends early. */
+	/*
+	 * How many more names a listing may skip because they did not exist at
+	 * the past time. At 0, the listing ends early.
+	 */
 	uint64_t passes_left;
 	/* If a listing ended early, the cookie after which it continues;
 	 * otherwise 0. */
 	uint64_t resume_cookie;
-	/* Extents that may still be skipped. At 0, walks find no more
-	 * extents. */
+	/*
+	 * How many more extents a walk may skip because they did not exist at
+	 * the past time. At 0, walks find no more extents.
+	 */
 	uint64_t extent_passes_left;
 	/*
 	 * If extent_passes_left reached 0, the end offset of the last skipped
@@ -34,8 +39,10 @@ struct past {
 	uint64_t stop_offset;
 
 	/*
-	 * Bytes by which the file's stored extents may lie beyond their file
-	 * offsets, during an unfinished change (inode.remap); otherwise 0.
+	 * The number of bytes that an unfinished change is removing from the
+	 * middle of the file (inode.remap); otherwise 0. Until that change
+	 * ends, extents may be stored at offsets that are too high by this
+	 * much.
 	 */
 	uint64_t shift;
 	struct kv kv;

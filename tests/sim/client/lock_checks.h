@@ -89,7 +89,11 @@ struct lock_checks {
 	/* True if another process than first_asker has asked for a lock of the
 	 * file. */
 	bool is_contended[LOCK_FILES];
-	bool stalls; /* programs freeze, suspend or cut off their process */
+	/*
+	 * True if programs may freeze or suspend their process, or cut it off
+	 * from the network.
+	 */
+	bool stalls;
 	uint64_t serial;
 	struct lock_change changes[LOCK_CHANGES_MAX];
 	uint32_t change_count;
@@ -113,8 +117,9 @@ void lock_checks_asks(struct lock_checks *checks, struct lock_claim *claim,
 void lock_checks_dropped(struct lock_checks *checks, struct lock_claim *claim);
 
 /*
- * If another program now holds a lock that conflicts with `lock`, returns the
- * `version` of that program's claim; otherwise 0.
+ * Looks for another program that now holds a lock which conflicts with `lock`.
+ * Returns the `version` of that program's struct lock_claim, or 0 if there is
+ * no such program.
  */
 uint64_t lock_checks_in_way(const struct lock_checks *checks,
 			    const struct lock_claim *claim,
@@ -128,10 +133,10 @@ void lock_checks_survived(const struct lock_checks *checks,
 			  const struct lock_claim *claim);
 
 /*
- * Call it when the mount has asked to get this file's locks back in a new
- * session. Checks that a refusal has a cause. One such cause is has_stray_heir:
- * an earlier process of the mount had already asked for the locks in another
- * session, and then crashed.
+ * Call it when the mount has tried to get this file's locks back in a new
+ * session. If the cluster refused, the function checks that the refusal had a
+ * cause. Set has_stray_heir if an earlier process of the mount had asked for
+ * the locks in yet another session, and then crashed. That counts as a cause.
  */
 void lock_checks_reclaimed(struct lock_checks *checks,
 			   const struct library *library, uint32_t file,

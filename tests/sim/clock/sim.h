@@ -32,10 +32,10 @@ struct pending {
 	uint64_t number; /* 0 if no request is under way */
 	int64_t t1_ns;
 	/*
-	 * `answered` is the number of the last answered request, and `last` is
-	 * that exchange, with the time at which the answer really left the
-	 * peer. `answered` becomes 0 when the clock core has been told that
-	 * time.
+	 * `answered` is the number of the last answered request. `last` is that
+	 * exchange, with the true time at which the answer left the peer.
+	 * `answered` is reset to 0 once the clock core has been told that
+	 * departure time.
 	 */
 	uint64_t answered;
 	struct timesync_exchange last;
@@ -75,8 +75,8 @@ struct node {
 	struct carrier carrier;
 	bool lies;
 	/*
-	 * True if a node that lies about the time reverses the sign of its
-	 * error for nodes with an odd index.
+	 * True if this node, when it lies about the time, tells different lies:
+	 * nodes with an odd index get the error with the opposite sign.
 	 */
 	bool two_faced;
 	bool cut;

@@ -10,8 +10,10 @@
 
 struct raftd_side;
 
-/* Call the first after raft_host_start(), and the second when the process has
- * died. */
+/*
+ * Call raftd_side_new() after raft_host_start(). Call raftd_side_end() when the
+ * simulated raftd has died.
+ */
 struct raftd_side *raftd_side_new(struct node *node);
 void raftd_side_end(struct raftd_side *side);
 

@@ -68,8 +68,8 @@ void volume_init(struct volume *volume, struct node *node);
 void volume_remove_scratch(const char *path);
 
 /*
- * The first loses unsynced data, and the second loses all data. Call them only
- * while the node's storaged is down.
+ * volume_cut_power() loses the unsynced data, and volume_wipe() loses all data.
+ * Call them only while the node's storaged is down.
  */
 void volume_cut_power(struct volume *volume, struct world *world);
 void volume_wipe(struct volume *volume, struct world *world);

@@ -18,8 +18,9 @@ struct fskeeper;
 struct fskeeper *fskeeper_new(struct fsorder *order);
 
 /*
- * Advances this script; poll it after the random faults. It begins once the
- * keep-all nodes, which keep copies even of uploaded data, have all chunks.
+ * Runs the next step of the test; call it repeatedly after the random faults
+ * have ended. The test begins once the keep-all nodes have all chunks. A
+ * keep-all node keeps its copies even of data that is in the object store.
  */
 void fskeeper_advance(struct fskeeper *keeper);
 

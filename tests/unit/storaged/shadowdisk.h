@@ -30,7 +30,7 @@ void shadowdisk_fail_sync(unsigned int after, int eno);
  */
 bool shadowdisk_has_failed(void);
 
-/* The next write at an offset fails with this errno, once. */
+/* Makes the next pwrite(2) fail with this errno, once. */
 void shadowdisk_fail_write(int eno);
 
 /* After `after` more syncs, `call` is called once, just before the next
