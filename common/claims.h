@@ -27,8 +27,8 @@ struct claims_head {
 	/* when the note was written, on the client's clock */
 	uint32_t now_sec;
 	/*
-	 * The claims are processes that keep the file open (pin it), and not
-	 * locks.
+	 * True if the note lists the processes that keep the file open (pin
+	 * it). False if it lists locks.
 	 */
 	bool is_of_pin;
 	uint64_t dir;	   /* the file's directory; 0 if unknown */

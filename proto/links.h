@@ -199,10 +199,10 @@ const struct config_node *links_own_place(const struct links *links);
  * Records `place`, the address at which the peer listens according to its
  * hello.
  *
- * Pass both_moved if the peer has reached this node at this node's second
- * (fallback) address. `place` then becomes the second address at which the peer
- * is dialled. Otherwise the peer could be a cloned machine, so `place` only
- * appears in the status.
+ * Set both_moved if the peer has reached this node at this node's fallback
+ * address. Both nodes have then moved, and `place` becomes the fallback address
+ * at which the peer is dialled. Without both_moved, a peer at a new address
+ * could be a cloned machine. `place` is then only shown in the status.
  */
 void link_learn_place(struct link *link, const struct config_node *place,
 		      bool both_moved);

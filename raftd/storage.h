@@ -133,8 +133,8 @@ bool storage_serving(const struct storage *storage);
 /* The last index that storaged reported as applied; 0 when not attached. */
 uint64_t storage_applied(const struct storage *storage);
 /*
- * Returns true while it is not confirmed that the leader's log contains the
- * entries that storaged has applied. Meanwhile raftd refuses storaged's read
+ * Returns true until raftd has confirmed that the entries that storaged has
+ * applied are in the leader's log. Until then, raftd refuses storaged's read
  * requests. raftd must also publish no lease, because with a lease storaged
  * would answer reads without asking raftd.
  */

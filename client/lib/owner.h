@@ -26,8 +26,8 @@ enum owner_status {
 	 */
 	OWNER_STOPPED = 201,
 	/*
-	 * The mount runs release 0.10, which cannot be stopped. If asked to
-	 * stop, it has only committed its changes.
+	 * The mount's process runs release 0.10, which cannot be told to stop.
+	 * A request to stop has only made it commit its changes.
 	 */
 	OWNER_TOO_OLD = 202,
 	OWNER_ABSENT = 203, /* no process has the mount's control socket */

@@ -155,9 +155,9 @@ struct config {
 	 * member, and nodes[] are the nodes that it may contact. */
 	bool join;
 	/*
-	 * The cluster has already been started once. An empty data_dir then
-	 * means a lost disk, so the node refuses to start unless the file
-	 * CONFIG_FIRST_START exists.
+	 * True if the cluster has been started before. An empty data_dir then
+	 * means that the disk was lost. The node therefore refuses to start
+	 * with an empty data_dir, unless the file CONFIG_FIRST_START exists.
 	 */
 	bool founded;
 	char data_dir[CONFIG_PATH_MAX]; /* default: /var/lib/raftfs */
@@ -185,17 +185,19 @@ struct config {
 		uint32_t min_peers;
 		uint32_t max_peers;
 		/*
-		 * Each flag is true if a configuration file sets the option of
-		 * that name, above. These options always apply to the other
-		 * nodes. They apply to NTP servers only if they are set.
+		 * Each flag is true if a configuration file sets the matching
+		 * option: sync_interval, min_peers or max_peers. These options
+		 * always govern how this node polls other nodes. They govern
+		 * the polling of NTP servers only if a file sets them.
 		 */
 		bool sync_interval_set, min_peers_set, max_peers_set;
 		/*
-		 * Each flag is true if a configuration file sets the option of
-		 * that name, below. These options always apply to the time
-		 * within the cluster. Only if they are set do they also apply
-		 * to the time from UTC sources, or (max_slew) to the steering
-		 * of the host's clock.
+		 * Each flag is true if a configuration file sets the matching
+		 * option: timeout, void_after, max_rtt or max_slew. These
+		 * options always govern the synchronisation between nodes. If a
+		 * file sets one of the first three, it also applies to the
+		 * sources of UTC. If a file sets max_slew, it also limits the
+		 * steering of the host's clock.
 		 */
 		bool timeout_set, void_after_set, max_rtt_set, max_slew_set;
 		int64_t timeout_ns;
@@ -312,8 +314,9 @@ struct config {
 		 */
 		uint64_t reserve_bytes;
 		/*
-		 * A configuration file sets reserve_bytes. If none does, the
-		 * default depends on the disk's file system (common/os/cow.h).
+		 * True if a configuration file sets reserve_bytes. Otherwise
+		 * the default depends on the disk's file system
+		 * (common/os/cow.h).
 		 */
 		bool reserve_set;
 		/*

@@ -42,7 +42,10 @@ enum option_flags {
 	 * config.digest.
 	 */
 	OPTION_AGREED = 2,
-	OPTION_FIXED = 4,   /* a reload may not change it; AGREED implies it */
+	/*
+	 * A reload may not change the option. OPTION_AGREED implies this flag.
+	 */
+	OPTION_FIXED = 4,
 	/* a duration that may be written without a unit, in seconds */
 	OPTION_SECONDS = 8,
 	OPTION_ANY = 16,    /* an address that may be 0.0.0.0 or :: */

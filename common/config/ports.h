@@ -31,8 +31,11 @@ bool ports_are_free(const struct config *config, int64_t until_ns,
 bool ports_of_node_are_free(const struct config_node *self, int64_t until_ns,
 			    void (*tell)(const char *text));
 
-/* Returns false if this host does not have that numeric address at present. For
- * a name, it checks the address of names_listen(). */
+/*
+ * Returns false if this host does not have the address at present. If `address`
+ * is a host name, the function checks the numeric address that names_listen()
+ * gives for it.
+ */
 bool ports_address_is_local(const char *address);
 
 /*

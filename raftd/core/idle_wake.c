@@ -1,5 +1,8 @@
-/* Ends the idle state of a node. A follower then no longer allows for late
- * heartbeats (idle.h). */
+/*
+ * Ends the idle state, in which the leader of a cluster without clients sends
+ * heartbeats rarely (idle.h). A follower then expects heartbeats at the usual
+ * interval again.
+ */
 #include "raftd/core/internal.h"
 
 /*

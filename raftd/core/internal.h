@@ -63,11 +63,16 @@ enum progress_state {
 /* A lease that this leader granted to a follower, the holder, so that the
  * holder answers reads by itself (readers.c). */
 struct lent {
-	/* The number of the follower's session, a time in which it follows one
-	 * leader without a break; 0 if it never asked for a lease. */
+	/*
+	 * The follower's session number; 0 if the follower never asked for a
+	 * lease. A session is a period in which the follower follows one leader
+	 * without a break.
+	 */
 	uint64_t session;
-	/* The holder has asked for a lease in this session, since the last
-	 * grant. */
+	/*
+	 * True if the follower has asked for a lease in its present session,
+	 * and has not been granted one since.
+	 */
 	bool asks;
 	/* The last entry that the holder has reported as received in this
 	 * session. */
@@ -77,8 +82,10 @@ struct lent {
 	int64_t asked_raw_ns;
 	/* Raw time after which the lease is certainly over. */
 	int64_t until_raw_ns;
-	/* Raw time since which the holder delays a commit; 0 if it delays
-	 * none. */
+	/*
+	 * Raw time since which a commit waits for this lease holder to receive
+	 * an entry; 0 if no commit waits for it.
+	 */
 	int64_t late_raw_ns;
 	int64_t refused_until_raw_ns;
 };
@@ -86,7 +93,10 @@ struct lent {
 /* The lease by which this follower answers reads without asking the leader. */
 struct held {
 	uint64_t session;
-	/* this node has asked for a lease in this session */
+	/*
+	 * True if this follower has asked for a lease since it drew the present
+	 * session number.
+	 */
 	bool asked;
 	int64_t asked_raw_ns; /* when it last asked */
 	int64_t until_raw_ns;
@@ -99,12 +109,17 @@ struct held {
 
 /* A follower that needs entries from before the log in memory (lagging.c). */
 struct lagging {
-	/* The follower lags, and has answered since it began to lag. */
+	/*
+	 * True if the follower lags, and has answered this leader since it
+	 * began to lag.
+	 */
 	bool active;
 	/* Raw time at which the lag began, or the follower's match index last
 	 * rose. */
 	int64_t advanced_raw_ns;
-	/* The host is reading entries for this follower from the disk. */
+	/*
+	 * True while raftd reads old entries for this follower from our disk.
+	 */
 	bool recalling;
 	/* The entry that precedes the next entries to send from the disk. */
 	struct raft_snapshot_meta previous;
@@ -118,8 +133,9 @@ struct lagging {
 	 */
 	uint64_t back_step;
 	/*
-	 * The hint_index from the last refusal that the follower sent while it
-	 * was being sent a snapshot.
+	 * The index that the follower suggested when it last refused entries
+	 * while it was being sent a snapshot. The leader acts on the same
+	 * suggestion only once.
 	 */
 	uint64_t hint_index;
 	/* The limit on log traffic that the follower reported in its last
@@ -142,8 +158,10 @@ struct progress {
 	/* The last entry of the probe, the one message that is under way in
 	 * PROGRESS_PROBE. */
 	uint64_t probe_last;
-	/* A probe was sent; the next one waits for its answer, or for the next
-	 * round. */
+	/*
+	 * True after a probe was sent. The next probe waits for the answer, or
+	 * for the leader's next round of requests to all followers.
+	 */
 	bool probe_waits;
 	/* True if the follower must get a message now, even without new
 	 * entries. */
@@ -151,9 +169,10 @@ struct progress {
 	uint64_t sent_commit; /* the commit index last sent to the follower */
 	uint64_t acked_round;
 	/*
-	 * Raw time up to which the follower has agreed to renew our lease. By
-	 * echoing that time, it has promised that a new leader will wait for
-	 * the lease to end (renewal.h).
+	 * The end of our lease, as a raw time, that the follower has last
+	 * confirmed. The leader proposes an end, and the follower repeats it in
+	 * its answer. With that answer, the follower promises that a new leader
+	 * will wait until the lease has ended (renewal.h).
 	 */
 	int64_t renewal_raw_ns;
 	/*
@@ -175,9 +194,10 @@ struct progress {
 	 * last reported them (heartbeat.h). */
 	int64_t patience_ns, bound_ns;
 	/*
-	 * An idle cluster pauses its heartbeats, and the peer's heard_raw_ns is
-	 * advanced to excuse that silence. This is the amount added since the
-	 * follower's last answer.
+	 * The time that was added to the peer's heard_raw_ns since the
+	 * follower's last answer. An idle leader pauses its heartbeats, so it
+	 * gets no answers. It then advances heard_raw_ns, so that the pause
+	 * does not count as silence of the follower.
 	 */
 	int64_t excused_ns;
 	/* Raw time at which the follower last stored an entry or received more
@@ -196,7 +216,11 @@ struct progress {
 /* A smoothed estimate of a duration that is measured repeatedly, such as a
  * round trip or a disk write. */
 struct rtt {
-	int64_t smoothed_ns; /* RFC 6298: SRTT and RTTVAR; 0: not measured */
+	/*
+	 * The smoothed value and its variation, as SRTT and RTTVAR of RFC 6298.
+	 * Both are 0 before the first sample.
+	 */
+	int64_t smoothed_ns;
 	int64_t variation_ns;
 };
 
@@ -215,7 +239,11 @@ struct fitness_disk {
  * rounds. Each round must reach the entry that was last in the log when the
  * round began. */
 struct catchup {
-	uint64_t to_index; /* the round's target; 0 if none is under way */
+	/*
+	 * The log index that the learner must reach in this round; 0 if no
+	 * round is under way.
+	 */
+	uint64_t to_index;
 	/* The learner must also answer this heartbeat round or a later one, to
 	 * show that it is alive. */
 	uint64_t round;
@@ -226,11 +254,15 @@ struct peer {
 	uint32_t id;
 	struct progress progress; /* meaningful while leading */
 	struct catchup catchup;	  /* only for a learner to be promoted */
-	/* The peer's host still fetches file data, so the peer is not promoted
-	 * yet. */
+	/*
+	 * True if the peer's node is still fetching file data. A learner is not
+	 * made a voter while this is true.
+	 */
 	bool filling;
-	/* Index of the entry that removed the peer, while this leader still
-	 * tells the peer so; otherwise 0. */
+	/*
+	 * The log index of the entry that removed the peer from the cluster. It
+	 * is 0 unless this leader is still telling the peer of its removal.
+	 */
 	uint64_t left_index;
 	/* Raw time until which the peer is told of its removal; 0 until the
 	 * removal is committed. */
@@ -281,8 +313,11 @@ struct raft {
 	uint32_t self_position;
 	/* True if this node was a voter in the membership before the newest. */
 	bool voted_before;
-	/* The lease duration, and the records that convert the timestamps of
-	 * earlier leaders, as of the log's end. */
+	/*
+	 * What the whole log says about leases. That is the lease duration, and
+	 * the records that convert timestamps of earlier leaders to the present
+	 * leader's clock.
+	 */
 	struct raft_window window;
 	struct raft_window window_base; /* `window` as of the snapshot */
 	/*
@@ -290,7 +325,10 @@ struct raft {
 	 * (absent.c); 0 if none is known.
 	 */
 	uint64_t absent_index;
-	/* index of the last entry that changed `window` */
+	/*
+	 * The index of the last log entry that changed the lease information in
+	 * `window`.
+	 */
 	uint64_t window_index;
 	/*
 	 * the lease duration in force before the log's newest RAFT_ENTRY_LEASE
@@ -321,14 +359,20 @@ struct raft {
 	 * (repair.h); index 0 if nothing is lost. */
 	struct raft_floor floor;
 	struct founding founding;
-	/* While this node goes on alone after a lost majority: the index of the
-	 * membership with only this node; 0 until that entry is appended. */
+	/*
+	 * During a rescue, this node goes on alone because a majority was lost.
+	 * This is the index of the log entry that makes it the only member; 0
+	 * until that entry is appended.
+	 */
 	uint64_t alone_index;
 
 	/* The volatile state of the Raft paper's figure 2. */
 	uint64_t commit_index;
 	uint64_t durable_index; /* our disk holds the log up to here */
-	/* Our host still fetches file data; our answers report that. */
+	/*
+	 * True if this node is still fetching file data. Our answers report
+	 * that to the leader.
+	 */
 	bool filling;
 	uint64_t disk_first_index; /* our disk holds the log from here on */
 	enum raft_role role;
@@ -360,13 +404,16 @@ struct raft {
 	bool met_leader;
 	uint64_t support_before; /* supported_term before this term's vote */
 	/*
-	 * Each voter tells the last earlier term in which it led, or voted for
-	 * another node. This is the highest such term among the nodes that
-	 * voted for us.
+	 * The highest supported_term among the nodes that voted for us. Each
+	 * vote reports the last earlier term in which its sender led, or voted
+	 * for another node.
 	 */
 	uint64_t votes_support;
-	/* True if neither this node nor any node that voted for it has led or
-	 * heard a leader since its own start. */
+	/*
+	 * True if this candidate and all nodes that voted for it are "cold". A
+	 * node is cold if it has neither led nor heard a leader since it
+	 * started.
+	 */
 	bool votes_cold;
 
 	/* These fields are used while this node follows. */
@@ -387,8 +434,11 @@ struct raft {
 	 * that command until it is committed (G4). */
 	uint64_t limbo_last_command;
 	bool c1_settled;	     /* earlier leaders' leases are over */
-	/* Entries up to this index give no lease, because this leader gave its
-	 * lease up; 0 if it did not. */
+	/*
+	 * The index of the log entry with which this leader gave up its lease;
+	 * 0 if it has not done so. The leader has no lease until a later entry
+	 * is committed.
+	 */
 	uint64_t relinquished_index;
 	/* Raw time at which the leases of earlier leaders are over; RAFT_NEVER
 	 * if no commit waits for that. */
@@ -398,9 +448,12 @@ struct raft {
 	 * if there is none.
 	 */
 	uint64_t absent_own_index;
-	/* A commit waits for each follower that holds a reader lease (L2). This
-	 * is the raw time at which the first lease of such a late follower
-	 * ends; RAFT_NEVER if none is late. */
+	/*
+	 * A commit must wait until each follower with a reader lease has
+	 * received the entry, or until that lease ends (L2). This is the raw
+	 * time at which the first of the awaited leases ends; RAFT_NEVER if no
+	 * commit waits.
+	 */
 	int64_t readers_deadline_raw_ns;
 	int64_t heartbeat_deadline_raw_ns;
 	uint32_t heartbeats; /* heartbeats sent since the present round began */
@@ -422,7 +475,11 @@ struct raft {
 	/* The effects of the present step, collected so far. */
 	bool hard_state_changed;
 	bool reset_log;
-	bool reset_first; /* the first step must reset the log on the disk */
+	/*
+	 * True if the log on the disk was out of date at the start. The first
+	 * raft_step() then asks for that log to be reset.
+	 */
+	bool reset_first;
 	bool membership_changed;
 	/* True if a limit cut this step short, so that the next step is due at
 	 * once. */
@@ -570,8 +627,10 @@ void lease_records_advance(struct raft *raft);
 void role_set(struct raft *raft, enum raft_role role, const char *why);
 void become_follower(struct raft *raft, uint64_t term, uint32_t leader);
 void election_timer_reset(struct raft *raft);
-/* Resets the election timer. If this node is the only voter, it stands for
- * election at once. */
+/*
+ * Resets the election timer. If this node is the only voter, it stands for
+ * election at once.
+ */
 void election_timer_start(struct raft *raft);
 /* Call it when a round trip was measured; the election timer may then be
  * shortened. */
@@ -633,8 +692,10 @@ int64_t rtt_election_timeout_ns(const struct raft *raft);
 int64_t rtt_silence_ns(const struct peer *peer);
 /* Returns what determines the election timeout at present. */
 enum raft_timeout_from rtt_timeout_from(const struct raft *raft);
-/* Returns the election timeout that round trips alone would give; the least
- * timeout if they are not known. */
+/*
+ * Returns the election timeout as computed from the measured round trips alone.
+ * If none are known, returns the configured minimum.
+ */
 int64_t rtt_patience_ns(const struct raft *raft);
 /* Returns a heartbeat interval for a follower that has not reported its
  * election timeout. */
@@ -650,13 +711,18 @@ void append_reply_receive(struct raft *raft,
 			  const struct raft_message *message);
 
 /* going_back.c */
-/* Compares an entry of our leader with the entries committed here. Returns true
- * if they clash. The effects then report the clash, and the caller must drop
- * the message. */
+/*
+ * Checks whether an entry of our leader contradicts the entries that are
+ * committed here. If so, reports that in the step's effects and returns true.
+ * The caller must then drop the leader's message.
+ */
 bool going_back_contradicts(struct raft *raft,
 			    const struct raft_snapshot_meta *entry,
 			    uint64_t leader_commit);
-/* Reset the match index of a follower that has lost what it acknowledged. */
+/*
+ * Handles a follower's refusal of entries. If the refusal shows that the
+ * follower has lost entries that it had acknowledged, resets its match index.
+ */
 void going_back_hear_refusal(struct raft *raft, struct peer *peer,
 			     const struct raft_message *reply);
 
@@ -718,9 +784,12 @@ void replicate_recalled(struct raft *raft, const struct raft_recalled *recalled)
  * when the peer has answered. `advanced` says that its match index has risen.
  */
 void lagging_hear(struct raft *raft, struct progress *progress, bool advanced);
-/* Returns the index at which to look for agreement next, after a follower
- * refused the entries that follow `refused`. `hint` is the follower's
- * suggestion, which lies before the log in memory. */
+/*
+ * Returns the next log index at which to check whether a lagging follower's log
+ * agrees with ours. The follower has refused the entries after the index
+ * `refused`, and has suggested the index `hint`. We have the entry at `hint`
+ * only on the disk.
+ */
 uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 		       uint64_t hint);
 /* Asks the host to read the entries from next_index on from its disk, unless
@@ -733,7 +802,10 @@ void lagging_view(const struct raft *raft, struct raft_view *view);
 /* A round is the leader's numbered request that all followers answer. Returns
  * the number of heartbeats after which a new round begins at the latest. */
 uint32_t replicate_round_heartbeats(const struct raft *raft);
-/* Returns the time between two rounds if no read causes an extra round. */
+/*
+ * Returns the usual time between two rounds. A round is the leader's numbered
+ * request that all followers answer. Reads may cause extra rounds.
+ */
 int64_t replicate_round_every_ns(const struct raft *raft);
 void replicate_round(struct raft *raft); /* begins a new round */
 uint64_t replicate_round_confirmed(const struct raft *raft);
@@ -747,13 +819,17 @@ void snapshot_installed(struct raft *raft,
 			const struct raft_window *window);
 void snapshot_failed(struct raft *raft, uint32_t peer);
 void snapshot_send(struct raft *raft, uint32_t to, struct progress *progress);
-/* Returns the index up to which entries may now leave the disk; 0 if there are
- * no new ones. */
+/*
+ * Returns the index up to which log entries may now be deleted from the disk; 0
+ * if no further entries may be deleted.
+ */
 uint64_t snapshot_disk_compaction(struct raft *raft);
 
 /* timeout_now.c */
 void transfer_start(struct raft *raft, uint32_t peer);
-/* Hands over to the best voter that answers. */
+/*
+ * Hands the leadership over to the best successor among the voters that answer.
+ */
 void transfer_to_best(struct raft *raft);
 void transfer_advance(struct raft *raft);
 /* Tells the best successor to stand for election at once. Call it when this
@@ -791,9 +867,11 @@ bool reads_own_term_committed(const struct raft *raft);
 bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns);
 /* Returns, as text, why this node has no lease. */
 const char *reads_why_no_lease(const struct raft *raft);
-/* Returns the index of the last command of earlier leaders that is not known to
- * be committed, or 0. A read by lease must not depend on the uncommitted
- * commands up to that index (G4). */
+/*
+ * A new leader may not know yet whether the commands of earlier leaders are
+ * committed. Returns the index of the last such command, or 0 if there is none.
+ * A read that relies on the lease must not depend on these commands (G4).
+ */
 uint64_t reads_limbo(const struct raft *raft);
 
 #endif

@@ -52,8 +52,10 @@ enum rpc_lane {
 	RPC_LANE_NONE,
 	RPC_LANE_MOUNT,
 	RPC_LANE_CLUSTER,
-	/* Waits for the cluster to take a snapshot, while programs are
-	 * frozen. */
+	/*
+	 * For methods that wait for the cluster to take a snapshot. The
+	 * programs that use the volume may be frozen meanwhile.
+	 */
 	RPC_LANE_CUT,
 	RPC_LANE_COPY,
 	RPC_LANES,

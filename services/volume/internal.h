@@ -49,8 +49,8 @@ struct pool_work {
 	char *source; /* owned; may be NULL */
 	pthread_mutex_t successor_lock;
 	/*
-	 * If the cluster was replaced, as by a restore, the volume_pool for the
-	 * new cluster. Owned; NULL while the cluster is the same.
+	 * The volume_pool for the new cluster, if the cluster was replaced, as
+	 * by a restore. Otherwise NULL. This struct owns it.
 	 */
 	struct volume_pool *successor;
 
@@ -87,8 +87,9 @@ RFS_MUST_USE enum rfs_err layout_read_record(struct volume_pool *pool,
 					     struct volume_record *record);
 
 /*
- * Returns true if the volume in `dir` has its record only as a file, without
- * the copy in an extended attribute. The record must be owned by root.
+ * Returns true if the volume in `dir` has a record file that lacks its copy in
+ * an extended attribute. Returns false if that file is missing, or is not owned
+ * by root.
  */
 bool layout_has_plain_record(struct volume_pool *pool, uint64_t dir);
 
@@ -117,11 +118,11 @@ void layout_moment_name(uint64_t work, const char *moment,
 			char name[POOL_NAME_BYTES]);
 
 /*
- * Writes the name of the file system snapshot that holds the data of a volume
- * snapshot until that data is copied. `token` is volume_record.cut, and
- * `snapshots` is the inode of the directory .snapshots. The name ends with
- * TOKEN-ID. If `token` and `id` are both "", the result is the common prefix of
- * all such names.
+ * Builds the name of a file system snapshot in `name`. Such a snapshot keeps
+ * the data of a volume snapshot until that data is copied. `token` and `id` are
+ * the volume snapshot's volume_record.cut and id; the name ends with TOKEN-ID.
+ * `snapshots` is the inode of the directory .snapshots. If `token` and `id` are
+ * both "", the result is the common prefix of all such names.
  */
 void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
 		     char name[POOL_NAME_BYTES]);
@@ -145,9 +146,9 @@ struct attempt {
 	uint64_t work, dir, data;
 	uint64_t from; /* the directory to copy; 0 if nothing is copied */
 	/*
-	 * Set if this attempt copies the data of a volume snapshot that is
-	 * already visible (volume_record.cut). It is the name of the file
-	 * system snapshot that keeps that data.
+	 * The name of the file system snapshot from which this attempt copies.
+	 * It is set only if the attempt fills a volume snapshot that is already
+	 * visible, but has no data yet (volume_record.cut).
 	 */
 	char cut_name[POOL_NAME_BYTES];
 };
@@ -198,10 +199,10 @@ RFS_MUST_USE enum rfs_err copier_add_volume(struct volume_pool *pool,
 					    const struct attempt *attempt);
 
 /*
- * Queues the copying of data into a snapshot that is visible but has no data
- * yet, unless that copy is queued already. The copy is repeated until it
- * succeeds. If `yields` is set, the copy is not made while .work has another
- * attempt to make it.
+ * A volume snapshot becomes visible before its data is copied. This function
+ * queues that copy, unless it is queued already. The copy is repeated until it
+ * succeeds. If `yields` is set, the copy is not made while the directory .work
+ * has another attempt at the same copy.
  */
 void copier_add_cut(struct volume_pool *pool, const struct volume *snapshot,
 		    bool yields);

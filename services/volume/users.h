@@ -27,10 +27,12 @@ RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
 /*
- * Each mounted volume has a record of its mount's session. This function keeps
- * these records up to date for all mounts of the driver, also when a mount gets
- * a new session. Never returns. Pass volume_pool_current as current_of; a
- * direct call would make the source files depend on each other.
+ * Each mounted volume has a record that names the session of its mount. This
+ * function runs for ever, and updates the records of all the driver's mounts
+ * when their sessions change.
+ *
+ * current_of() returns the pool that is in use now. Pass volume_pool_current.
+ * It is a parameter only to avoid a cyclic dependency between source files.
  */
 void users_follow(const struct users_host *first,
 		  struct volume_pool *(*current_of)(struct volume_pool *first));

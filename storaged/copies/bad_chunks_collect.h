@@ -44,9 +44,8 @@ void bad_chunks_collect_refresh(struct bad_chunks_collect *collect);
 
 /*
  * Takes this node's applied log index as a goal that all members must reach. A
- * member that has not applied the log that far counts as behind. While a member
- * is behind, reports are not marked as current, but at most for one second
- * after this call.
+ * member that has not applied the log that far counts as behind. For one second
+ * after this call, a report is not marked as current if a member is behind.
  */
 void bad_chunks_collect_set_goal(struct bad_chunks_collect *collect);
 

@@ -26,7 +26,10 @@ void chunk_ids_free(struct chunk_ids *ids);
 RFS_MUST_USE enum rfs_err chunk_ids_take(struct chunk_ids *ids,
 					 uint64_t *chunk);
 
-/* Ask for a supply before the first write needs it. */
+/*
+ * Requests a range of chunk ids from the cluster, before the first write needs
+ * one.
+ */
 void chunk_ids_prepare(struct chunk_ids *ids);
 
 /*

@@ -56,8 +56,11 @@ struct read_back {
  * connected. */
 bool read_back_is_possible(const struct read_back *read_back);
 
-/* Adds a chunk to the question. Must not be called while is_open is set.
- * Returns false if the question is full now. */
+/*
+ * Adds a chunk to the list of chunks that the data nodes will be asked to
+ * confirm. Must not be called while is_open is set. Returns false if this chunk
+ * has filled the list.
+ */
 bool read_back_add(struct read_back *read_back, uint64_t chunk,
 		   const struct query_chunk *record);
 void read_back_ask(struct read_back *read_back);

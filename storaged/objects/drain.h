@@ -25,9 +25,10 @@ struct drain {
 	 */
 	uint64_t verified_mode_index;
 	/*
-	 * After a pass of backfill.h has found all chunks here, this module
-	 * syncs the pack files. This is the serial number of that pass; 0
-	 * before the first such sync.
+	 * The serial number of the backfill pass (backfill.h) after which this
+	 * module last started a sync of the pack files; 0 before the first such
+	 * sync. It starts that sync when a pass has found all chunks on this
+	 * disk.
 	 */
 	uint64_t walk;
 	uint64_t syncs_before;

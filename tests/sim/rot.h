@@ -22,8 +22,10 @@
  * will damage it. */
 bool rot_is_damaged(const struct disk *disk);
 
-/* Make a durable entry go bad, if there is one and the cluster can spare the
- * node. */
+/*
+ * Damages one durable log entry of the node. Does nothing if it has none, or if
+ * more than a minority of the nodes would then be damaged.
+ */
 void rot_strike(struct world *world, struct node *node);
 
 /* Make the next flush overwrite a wrong entry, if the cluster can spare the

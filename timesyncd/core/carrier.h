@@ -101,13 +101,14 @@ struct carrier {
 	uint32_t disruptions;
 
 	/*
-	 * True if this node has been the best choice to define the time since
-	 * the raw time since_ns, and waits to take over.
+	 * True if this node waits to take over as the node whose raw clock
+	 * defines the time. It has been the best candidate since the raw time
+	 * since_ns.
 	 */
 	bool hopeful;
 	/*
-	 * True if this node would displace a working leader, so that it waits
-	 * longer.
+	 * True if this node would take over from a node that still works. It
+	 * then waits longer before it takes over.
 	 */
 	bool returning;
 	int64_t since_ns;
@@ -140,10 +141,10 @@ void carrier_heard(struct carrier *carrier, uint32_t id,
 		   const struct timesync_clock *clock, uint32_t hears);
 
 /*
- * Updates and returns this host's vote on what the date is, which rests on its
- * wall clock. Call it before carrier_step(), and for each request that is sent.
- * If a node never calls it and must begin the common time, it starts from its
- * own wall clock.
+ * Standalone nodes agree on the time of day by a vote among their wall clocks
+ * (meshdate.h). This function updates and returns this host's vote. Call it
+ * before carrier_step(), and for each request that is sent. A node that never
+ * calls it uses only its own wall clock when it has to start the common time.
  */
 const struct meshdate_ballot *carrier_vote(struct carrier *carrier,
 					   const struct meshdate_host *host,
@@ -151,8 +152,9 @@ const struct meshdate_ballot *carrier_vote(struct carrier *carrier,
 					   int64_t raw_ns);
 
 /*
- * Records the sender's vote on the date from a request of node `id`, which
- * arrived at raw_ns. `ballot` is that vote, and may be NULL.
+ * Call it when a request of node `id` has arrived at raw_ns. `ballot` is that
+ * node's vote on the time of day, which its wall clock gives (meshdate.h). The
+ * function records the vote. `ballot` may be NULL.
  */
 void carrier_asked(struct carrier *carrier, uint32_t id,
 		   const struct meshdate_ballot *ballot, int64_t raw_ns);

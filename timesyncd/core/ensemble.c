@@ -33,9 +33,9 @@
  */
 #define DETOUR_POINTS 3u
 /*
- * A change of the network route changes the one-way delay by half of the change
- * of the median round trip. This is the error of that estimate, in jitters
- * (mean queueing delays).
+ * When the network route changes, we assume that the delay of one direction
+ * changes by half as much as the median round trip. SIDE_JITTERS is the error
+ * of that assumption. Its unit is the jitter, the mean queueing delay.
  */
 #define SIDE_JITTERS 0.3
 /*
@@ -46,10 +46,11 @@
 #define CHANGE_SCORE (-16.0)
 /*
  * A detour is a network route that is longer than the shortest one. It adds a
- * bias to the measured offset. The model may have dated its start wrongly. So a
- * packet that is only DETOUR_SIGMAS too early makes the model estimate the bias
- * anew. That adds DETOUR_SCORE to the log-likelihood, a smaller penalty than
- * for a clock jump.
+ * bias to the measured offset. The model may be wrong about when a detour
+ * began, and then has a wrong bias. So it estimates the bias anew if a packet
+ * arrives DETOUR_SIGMAS standard deviations earlier than predicted. That adds
+ * DETOUR_SCORE to the model's log-likelihood. The penalty is smaller than the
+ * one for a clock jump.
  */
 #define DETOUR_SIGMAS 2.0
 #define DETOUR_SCORE  (-4.0)
@@ -85,7 +86,8 @@ enum { DRIFT, STATES = 1 + 3 * ENSEMBLE_MEMBERS };
  */
 static const struct shape {
 	/*
-	 * The sizes of the exponential and the normal part, as fractions of the
+	 * A packet's random delay is modelled as an exponential part (`queue`)
+	 * plus a normal part (`noise`). Each is given as a fraction of the
 	 * measured jitter.
 	 */
 	double queue, noise;
@@ -310,7 +312,10 @@ static void predict(struct model *model, double age_s)
  */
 struct packet {
 	uint32_t wall, member;
-	/* 1 for the request, whose delay raises y_ns; -1 for the answer. */
+	/*
+	 * The packet's direction: 1 for a request, whose delay raises y_ns, and
+	 * -1 for an answer, whose delay lowers it.
+	 */
 	double turn;
 	double y_ns, jitter_ns;
 };
@@ -441,12 +446,13 @@ static void observe(struct model *model, const struct packet *packet)
 }
 
 /*
- * Updates the model with the assumption that all servers' routes have grown
- * longer in the same direction, as after a change of our uplink. `side` says
- * where the extra delay is: 1 in the requests, -1 in the answers, 0 in both
- * equally. Without this assumption, our clock's error during such a change
- * would be taken for a bias of the routes. The likelihood changes by the ratio
- * of the posterior density to the prior density.
+ * Adds an assumption to the model: the routes to all servers have grown longer
+ * in the same direction, as after a change of our uplink. `side` says where the
+ * extra delay is: 1 in the requests, -1 in the answers, 0 in both equally.
+ *
+ * Without this assumption, the model would mistake an error of our clock during
+ * such a change for a bias of the routes. The model's likelihood is multiplied
+ * by the posterior density of the assumed bias, divided by its prior density.
  */
 static void assume_side(struct model *model,
 			struct ensemble_member *const *members, int side)
@@ -635,8 +641,11 @@ struct average {
 	struct moments drift, log_wander, offsets[ENSEMBLE_MEMBERS];
 };
 
-/* Adds one model to the sums, after multiplying the earlier weights by `kept`.
- * Either `kept` or `weight` is 1. */
+/*
+ * Adds one model's estimate to a weighted average. The new estimate gets
+ * `weight`, and the weights of the earlier estimates are first multiplied by
+ * `kept`. One of these two factors is always 1.
+ */
 static void gather(struct moments *sum, double kept, double weight, double mean,
 		   double variance)
 {
@@ -751,9 +760,10 @@ double ensemble_sigma_at_ns(const struct ensemble_member *member,
 }
 
 /*
- * The first term is the age at which our clock's random walk reaches the
- * jitter: wander * age^1.5 / sqrt(3) = jitter. The second limits the result
- * while the drift is uncertain.
+ * The result is the shorter of two ages. At the first, the random walk of our
+ * clock has grown to the size of the jitter: wander * age^1.5 / sqrt(3) =
+ * jitter. At the second, the uncertainty of the drift has added up to
+ * LATE_JITTERS times the jitter.
  */
 double ensemble_memory_s(const struct ensemble_member *member)
 {

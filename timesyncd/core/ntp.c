@@ -247,7 +247,10 @@ bool ntp_answer(const struct ntp_packet *question,
 		return false;
 	now = timesync_clock_at(&clock, transmit_raw_ns);
 
-	/* A client takes root delay / 2 + root dispersion for our error. */
+	/*
+	 * An NTP client computes our error as root delay / 2 + root dispersion.
+	 * So split our error bound between these two fields.
+	 */
 	bound_ns = (now.high_ns - now.low_ns + 1) / 2;
 	answer->leap = (uint8_t)clock.leap;
 	answer->stratum = identity->stratum;
@@ -357,10 +360,13 @@ static int64_t precision_ns(const struct ntp_packet *answer)
 	return (NS_PER_SEC >> -answer->precision) + 1;
 }
 
-/* Allows for an error of error_ns in each of the server's stamps, by making T2
- * later and T3 earlier. The core refuses a T2 after T3. In that case T1 and T2
- * both move back by the same amount, which is safe because the bound depends
- * only on T2 - T1. */
+/*
+ * The server's timestamps T2 (request received) and T3 (answer sent) may each
+ * be wrong by error_ns. To allow for that, this function makes T2 later and T3
+ * earlier. T2 may then be after T3, which the clock core would refuse. In that
+ * case T2 and our own sending time T1 both move back by the same amount. That
+ * is safe, because the error bound uses only their difference.
+ */
 static void widen_stamps(struct timesync_exchange *exchange, int64_t error_ns)
 {
 	exchange->t2_ns += error_ns;

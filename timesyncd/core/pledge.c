@@ -145,10 +145,11 @@ static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 	int64_t floor_ns = pledges->floor_ns;
 
 	/*
-	 * Our pledges (announced clock limits) were dropped at the last jump of
-	 * our raw clock. dropped_ns is the highest time that their lower limits
-	 * can reach. Use it only after those pledges have expired. If it were
-	 * used earlier, it would widen the intervals of all nodes by seconds.
+	 * A pledge announces limits for our clock. When our raw clock last
+	 * jumped, we forgot our pledges. dropped_ns is the highest time that
+	 * their lower limits can reach. Use that value only after those pledges
+	 * have expired. Earlier it lies in the future, and would widen the
+	 * intervals of all nodes by seconds.
 	 */
 	if (raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns)
 		floor_ns = MAX(floor_ns, pledges->dropped_ns);
@@ -180,11 +181,14 @@ static void meet(struct pledge *next, const struct pledge *old, int64_t raw_ns)
 }
 
 /*
- * Returns the latest time that a majority of the nodes' wall clocks has
- * reached. After pledge_restart(), clock limits that this node announced
- * earlier are forgotten, but stay in force for up to PLEDGE_LIFE_NS. So a
- * node's report counts only if it was made after that period. The result is
- * negative until a majority has sent such reports.
+ * Returns the latest time that the wall clocks of a majority of the nodes have
+ * reached. The nodes report their wall clocks with their pledges (announced
+ * clock limits). The result is negative until a majority has sent a report that
+ * counts.
+ *
+ * A report counts only if it was made at least PLEDGE_LIFE_NS after
+ * pledge_restart(). That call forgets our earlier pledges, although they stay
+ * in force for so long.
  */
 static int64_t most_walls_ns(const struct pledges *pledges,
 			     const struct pledge *next,
@@ -223,10 +227,10 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 
 	pledges->floor_ns = floor_at(pledges, raw_ns);
 	/*
-	 * Keep our lower limit at or below the time that most wall clocks have
-	 * reached. Every announced lower limit raises floor_ns on all nodes,
-	 * and floor_ns never falls. So a single wall clock that is ahead must
-	 * not decide the limit.
+	 * Our announced lower limit must not exceed the time that most wall
+	 * clocks have reached. Otherwise a single wall clock that is ahead
+	 * would push all nodes ahead for good. The reason is that each lower
+	 * limit raises floor_ns on all nodes, and floor_ns never falls.
 	 */
 	if (most_ns >= 0) {
 		next.offset.low_ns = MIN(wall_ns, most_ns) - raw_ns;

@@ -56,10 +56,15 @@ struct rate_range rate_clip(struct rate_range range, int64_t limit_ppb);
  * second. */
 struct rate_range rate_join(struct rate_range second, struct rate_range third);
 
-/* Returns the range for a clock's present rate: the measured `mean`, widened by
- * growth_ppb. Leases assume that an ordinary clock may have any rate within
- * plus or minus rho_ppb. So the result also covers those rates, unless
- * growth_ppb is below rho_ppb, or `mean` lies wholly outside them. */
+/*
+ * Returns the range for a clock's present rate. That is the measured `mean`,
+ * widened by growth_ppb.
+ *
+ * Leases assume that an ordinary clock may have any rate within plus or minus
+ * rho_ppb. So the result is normally widened to cover those rates too. This is
+ * not done if growth_ppb is below rho_ppb, or if `mean` lies wholly outside
+ * those rates.
+ */
 struct rate_range rate_allow(struct rate_range mean, int64_t growth_ppb,
 			     int64_t rho_ppb);
 
@@ -73,10 +78,13 @@ struct rate_mark {
 	struct interval proven;
 };
 
-/* Measures another clock's mean rate, from the change of its offset. The newest
- * proven interval for the offset is compared with one of two earlier intervals,
- * the marks. The marks advance when the measurement is exact enough, so the
- * mean is a recent one. All zero at the start. */
+/*
+ * Measures another clock's mean rate from the change of its offset. Each sample
+ * is an interval that is proven to contain the offset. The gauge keeps two
+ * earlier samples, the marks, and compares the newest sample with one of them.
+ * When the measurement is exact enough, the marks move on to newer samples, so
+ * that the mean stays recent. All zero at the start.
+ */
 struct rate_gauge {
 	bool marked; /* If false, the next interval starts a new measurement. */
 	struct rate_mark older, newer;
@@ -85,8 +93,11 @@ struct rate_gauge {
 	int64_t mean_at_ns;
 };
 
-/* Adds a proven interval. The measurement counts as exact enough when its error
- * is far below growth_ppb. */
+/*
+ * Adds a sample: `proven` certainly contains the other clock's offset at
+ * raw_ns. The gauge drops its oldest sample once the error of the measured rate
+ * is far below growth_ppb.
+ */
 void rate_gauge_add(struct rate_gauge *gauge, int64_t raw_ns,
 		    struct interval proven, int64_t growth_ppb);
 

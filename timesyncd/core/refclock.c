@@ -99,7 +99,7 @@ const char *refclock_decode(const void *data, size_t bytes,
 		return "a datagram lacks the magic number of a SOCK sample";
 	if (tail.leap == SOCK_LEAP_UNKNOWN)
 		return "it says that it is not synchronised";
-	/* The comparisons of the offset also refuse NaN. */
+	/* The test of offset_s is negated so that it also refuses NaN. */
 	if (time[0] < 0 || time[0] >= YEAR_2100_S || time[1] < 0 ||
 	    time[1] >= 1000000 || tail.leap < 0 ||
 	    tail.leap > SOCK_LEAP_UNKNOWN ||

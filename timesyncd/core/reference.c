@@ -97,8 +97,11 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 	return chosen;
 }
 
-/* Finds the interval on which most agree, among voices[reference] and the nodes
- * that were heard. In the result, the reference has the index 0. */
+/*
+ * Finds the time interval on which most voters agree. The voters are the
+ * external time source voices[reference], and the nodes that have answered. In
+ * the result, the external source has the index 0.
+ */
 static struct selection select_with_nodes(const struct select_voice *voices,
 					  const int64_t *gap_ns, uint32_t count,
 					  int reference)

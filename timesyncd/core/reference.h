@@ -52,16 +52,17 @@ static inline int reference_is_id(uint32_t id)
 struct reference_roll {
 	/*
 	 * References that have no usable answer now, but have not yet missed
-	 * enough requests to count as silent. They count as votes against,
-	 * unless one of the agreeing references is in `trusted`. So the first
-	 * answer to arrive does not decide alone.
+	 * enough requests to count as silent. They count as votes against the
+	 * references that agree, so that the first answer to arrive does not
+	 * decide alone. This does not apply if one of the agreeing references
+	 * is in `trusted`.
 	 */
 	uint32_t awaited;
 	/*
-	 * References that have no answer, and always count as votes against.
-	 * There are two kinds. Some are not asked, because another node asks
-	 * them for us. The others have fallen silent, and no other reference
-	 * has answered since.
+	 * References without an answer that always count as votes against those
+	 * that agree. There are two kinds. The first kind is not asked, because
+	 * another node asks it for us. The second kind has fallen silent, and
+	 * no other reference has answered since.
 	 */
 	uint32_t resting;
 	/* References that have answered before, and are silent now. */
@@ -86,20 +87,28 @@ struct reference_roll {
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		     uint32_t count, const struct reference_roll *roll);
 
-/* Returns the interval on which most of the heard nodes agree, if the reference
- * voices[chosen] contradicts that interval. Otherwise returns an empty
- * interval. The reference must be heard, and counts as one node. */
+/*
+ * Checks the reference voices[chosen] against the nodes that have answered. The
+ * reference must have answered too, and has one vote like a node. If most of
+ * them agree on an interval that the reference contradicts, returns that
+ * interval. Otherwise returns an empty interval.
+ */
 struct interval reference_opposition(const struct select_voice *voices,
 				     const int64_t *gap_ns, uint32_t count,
 				     int chosen);
 
-/* Returns true if this host's wall clock, the reference voices[host], is not to
- * be believed. That voice must have `heard` set. The other nodes follow their
- * own hosts' clocks, so each node counts as much as this clock. The clock is
- * not believed if most of the nodes that answer agree on another time.
- * `disrupted` means that our time has just been disrupted, perhaps by this
+/*
+ * Returns true if this host's wall clock, the reference voices[host], is not to
+ * be believed. That voice must have `heard` set.
+ *
+ * Every other node follows the wall clock of its own host, so its answer has
+ * the same weight as our wall clock. Our wall clock is not believed if most of
+ * the nodes that answer agree on another time.
+ *
+ * `disrupted` means that our time has just jumped, perhaps because of this
  * clock. The clock is then believed only if a majority of all nodes agrees with
- * it. */
+ * it.
+ */
 bool reference_denies_host(const struct select_voice *voices,
 			   const int64_t *gap_ns, uint32_t count, int host,
 			   bool disrupted);

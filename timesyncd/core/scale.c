@@ -19,10 +19,11 @@
 #define ROUNDING_NS  8
 #define ROUNDING_PPB 2
 /*
- * A node that learns late of a new leader continues the old leader's time,
- * which may drift ahead of the new leader's. This is the largest such lead that
- * is slewed away. It is half of the widest usable error bound; a drift of 200
- * ppm gains this much in 40 minutes.
+ * A node that learns late of a new leader continues the old leader's time. That
+ * time may drift ahead of the new leader's time. The node removes the
+ * difference gradually, by slewing, only if it is at most GAINED_MAX_NS. The
+ * value is half of the widest usable error bound. A drift of 200 ppm gains this
+ * much in 40 minutes.
  */
 #define GAINED_MAX_NS (500 * NS_PER_MS)
 /* The largest drift plus growth of the bound that a clock may have. The clock
@@ -104,8 +105,9 @@ static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 }
 
 /*
- * Later log entries may change the rate of `line` only within a certain range,
- * its band. Returns how far rate_ppb is from the middle of that band.
+ * `line` gives the offset from internal time to cluster time. Later log entries
+ * may change the rate of that offset only within a certain range, the line's
+ * band. Returns how far rate_ppb is from the middle of that band.
  */
 static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
 {
@@ -114,12 +116,15 @@ static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
 }
 
 /*
- * The shift (cluster time minus the timeline) now changes at rate_ppb. Returns
- * how far its rate may differ from that while the published clock is valid. The
- * rate can change where a segment of held->line ends (a bend), and after
- * held->until_ts_ns. A change that is far enough ahead is left out of the
- * result. *life_ns is then set so that the clock expires at that change; the
- * clock is published again before that.
+ * Returns how far the rate of the shift may move away from its present value,
+ * rate_ppb, while the published clock is valid. The shift is cluster time minus
+ * the cluster's internal time (`timeline`).
+ *
+ * The shift follows the piecewise linear function held->line. Its rate can
+ * change at the end of each segment, and at any time after held->until_ts_ns. A
+ * change that is far enough ahead is left out of the result. *life_ns is then
+ * set so that the published clock expires at that change. A new clock is
+ * published before that.
  */
 static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
 			      const struct shiftline_guarantee *held,
@@ -192,9 +197,12 @@ static bool add_shift(struct timesync_clock *clock,
 
 	if (time_ns <= 0 || time_ns > TIME_MAX_NS)
 		return false;
-	/* held->line is certain only up to until_ts_ns. In the unsure_ns since
-	 * then, log entries that we do not know may have changed the line's
-	 * rate. */
+	/*
+	 * held->line gives the offset to cluster time, but is guaranteed only
+	 * up to until_ts_ns. That was unsure_ns ago. Since then, log entries
+	 * that we have not seen may have changed the offset's rate. Compute how
+	 * far the offset can have moved as a result.
+	 */
 	for (int i = 0; i <= SHIFTLINE_BENDS && unsure_ns > 0; i++)
 		if (i == SHIFTLINE_BENDS ||
 		    held->line.bend_ts_ns[i] > held->until_ts_ns)

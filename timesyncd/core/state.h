@@ -16,8 +16,9 @@
 
 struct epoch {
 	/*
-	 * Numbers the leaders whose raw clocks have defined the cluster's
-	 * internal time (the timeline); 0 before the first one.
+	 * The epoch's number; 0 before the first epoch. An epoch is a period in
+	 * which one leader's raw clock defines the cluster's internal time (the
+	 * timeline).
 	 */
 	uint64_t number;
 	/* The id of the node whose raw clock defines the timeline; 0 if it is
@@ -31,7 +32,10 @@ struct epoch {
 	bool meshed;
 	/* True if the leader has reported that its own clock is disrupted. */
 	bool broken;
-	/* If `carried`: exactly the timeline minus our raw clock. */
+	/*
+	 * The cluster's internal time minus our raw clock. It is valid only if
+	 * `carried` is set, and is then exact.
+	 */
 	int64_t offset_ns;
 };
 
@@ -51,8 +55,11 @@ struct timesync {
 	 * epoch. */
 	bool has_truth;
 	struct bound_witness truth;
-	/* The possible rates of the timeline against our raw clock. `truth` and
-	 * the peers' intervals widen by this range as they age. */
+	/*
+	 * The possible rates of the cluster's internal time against our raw
+	 * clock. An interval for that time, such as `truth`, widens by this
+	 * range as it gets older.
+	 */
 	struct rate_range rate;
 	struct ageing ageing;
 	struct dispute dispute;
@@ -66,8 +73,10 @@ struct timesync {
 	/* Raw time at which a majority last agreed, in this epoch. */
 	int64_t majority_ns;
 	int64_t refresh_ns;
-	/* The host's wall clock can be a reference. This is its index in
-	 * `peers` while the other nodes outvote it; otherwise -1. */
+	/*
+	 * The index in `peers` of the host's wall clock, if that clock is a
+	 * time source and the other nodes contradict it. Otherwise -1.
+	 */
 	int denied;
 	/* Raw time at which the peers to ask are chosen anew. */
 	int64_t choose_ns;
@@ -116,21 +125,28 @@ bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
 
 /*
- * Only for standalone nodes without Raft. Returns true if the leader's raw
- * clock has just jumped against ours, while the clocks of a majority have not.
- * A node that answers counts for that majority even if it gives no usable time.
- * It may have seen the same jump, which makes it stop giving its time.
+ * Returns true if the leader's raw clock seems to have jumped. That is so if it
+ * has just jumped against our clock, and the clocks of a majority have not. A
+ * node that answers counts for that majority even if it gives no usable time.
+ * Such a node may have stopped giving its time because it saw the same jump.
+ * This check is only for standalone nodes, which run without Raft.
  */
 bool state_suspects_carrier(const struct timesync *t, int64_t raw_ns);
 
-/* Returns true if the peer is a reference that counts when the size of the
- * references' majority is computed. A reference that has fallen silent still
- * counts, until another reference answers after that. Otherwise, when all fall
- * silent, the old answer of the last one would decide alone. */
+/*
+ * References, the time sources outside the cluster, decide by majority. Returns
+ * true if the peer is a reference that counts as a voter. A reference that has
+ * fallen silent still counts until another reference has answered after that.
+ * Otherwise, if all references fell silent, the old answer of the last one
+ * would decide alone.
+ */
 bool state_has_vote(const struct timesync *t, const struct peer *peer);
 
-/* Returns true if this instance of the core measures UTC, and runs on a node,
- * not on a follower. */
+/*
+ * Returns true if this instance of the clock core measures UTC for a node of
+ * the cluster. Returns false on a follower, a host that only takes its time
+ * from others.
+ */
 bool state_keeps_utc(const struct timesync *t);
 
 /*

@@ -56,12 +56,16 @@ uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
 /*
- * Writes the clocks to the daemons' page and to the clock file. The page gets
- * `timeline` (the cluster's internal time), and `shown` (the time that users
- * read) as its second clock. The file gets `shown`, and `ordering`
- * (core/ordering.h) as its second clock. Both also get `utc`, if that clock
- * really is UTC. slept_ns is the result of clock_slept_ns() when the clocks
- * were last checked for a suspend.
+ * Publishes the clocks in two places, each of which has a first and a second
+ * clock.
+ *
+ * The daemons' shared page gets `timeline`, the cluster's internal time, as its
+ * first clock. Its second clock is `shown`, the time that users read. The clock
+ * file for other programs gets `shown` first, and `ordering` (core/ordering.h)
+ * second. Both places also get `utc`, if that clock really is UTC.
+ *
+ * slept_ns is the result of clock_slept_ns() when the clocks were last checked
+ * for a suspend.
  */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,

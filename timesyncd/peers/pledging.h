@@ -23,7 +23,10 @@ struct pledging_host {
 	struct peers *peers;
 };
 
-/* A zeroed struct means that pledging is off. */
+/*
+ * The state of this node's pledges, the announced limits of its clock
+ * (core/pledge.h). A zeroed struct means that the node makes no pledges.
+ */
 struct pledging {
 	struct pledging_host host;
 	struct pledges pledges;
@@ -34,9 +37,12 @@ struct pledging {
 void pledging_start(struct pledging *pledging, struct ev_loop *loop,
 		    const struct pledging_host *host);
 
-/* Returns the clock whose interval covers the pledged limits of a majority of
- * the nodes (pledge_clock()). The result is DISRUPTED while the timeline is
- * disrupted, and UNSYNCED while pledging is off. */
+/*
+ * Each node announces limits for its clock, a pledge. Returns a clock whose
+ * interval covers the limits of a majority of the nodes (pledge_clock()). The
+ * result is DISRUPTED while the cluster's internal clock is disrupted, and
+ * UNSYNCED while this node makes no pledges.
+ */
 struct timesync_clock pledging_clock(struct pledging *pledging, int64_t raw_ns);
 
 #endif

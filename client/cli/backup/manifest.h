@@ -84,8 +84,8 @@ struct manifest_head {
 	uint64_t index; /* the log index at which the tree was saved */
 	int64_t ts_ns;	/* cluster time of that entry */
 	/*
-	 * That entry's time on the cluster's internal scale, which rises even
-	 * if cluster time goes back.
+	 * The time of the log entry `index` on the cluster's internal scale.
+	 * That scale rises even if cluster time is set back.
 	 */
 	int64_t stamp_ns;
 	/* Log index of the backup that this one continues; 0 for a full
@@ -142,8 +142,10 @@ struct manifest_xattr {
  */
 struct manifest_entry {
 	char *path; /* relative; the root is "." */
-	/* A further hard link to an earlier entry's inode; of attr, only ino is
-	 * set. */
+	/*
+	 * True if this name is a further hard link to the inode of an earlier
+	 * entry. Only attr.ino is set in `attr` then.
+	 */
 	bool again;
 	struct raftfs_attr attr;
 	char *target; /* the target, if this is a symbolic link */

@@ -3,10 +3,11 @@
  * path of the cluster.
  *
  * A path of the cluster begins at the cluster's root, whatever the working
- * directory is. If the same text names another file through a mount, the user
- * may mean that other file. Inside a mount, such a path is refused if it begins
- * with "." or "..". Any other such path gets a warning, and on a terminal a
- * question, unless it begins with "/./".
+ * directory is. The path is ambiguous if the same text also names another file
+ * through a mount. An ambiguous path is refused if it begins with "." or ".."
+ * and the working directory is inside a mount. Any other ambiguous path gets a
+ * warning, and on a terminal a question. A path that begins with "/./" always
+ * means the cluster's path, and is accepted silently.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_HOST_PATHS_H
 #define RAFTFS_CLIENT_CLI_FILES_HOST_PATHS_H

@@ -52,10 +52,18 @@ struct undelete_name {
 	 * that the name is to be restored.
 	 */
 	bool is_chosen;
-	/* A program removed this name as part of its normal work. */
+	/*
+	 * True if a program seems to have removed this name as part of its
+	 * normal work. The name then does not count as part of the deletion
+	 * that is to be undone.
+	 */
 	bool is_tidied;
 	bool is_late; /* restore it after all else in its directory */
-	/* The present inode to which the name is hard-linked again, or 0. */
+	/*
+	 * The deleted file of this name may still exist under another name.
+	 * This is its present inode, to which the name is then restored as a
+	 * hard link; otherwise 0.
+	 */
 	uint64_t twin;
 	struct table_link link;
 };
@@ -69,9 +77,9 @@ struct undelete_change {
 	uint64_t ino; /* the file's own inode number */
 	int64_t ctime_ns, mtime_ns;
 	/*
-	 * The cluster keeps earlier states of the tree. This is the time, on
-	 * the cluster's internal scale, of the last such state that has the
-	 * file; INT64_MAX if the file still exists.
+	 * The time of the last saved state of the tree that still has the file;
+	 * INT64_MAX if the file still exists. The time is on the cluster's
+	 * internal scale.
 	 */
 	int64_t stamp_ns;
 	/* The file was deleted at this cluster time or earlier; 0 if it was not
@@ -113,10 +121,10 @@ struct undelete_name *undelete_tree_find(const struct undelete_name *dir,
 					 const char *name);
 
 /*
- * Looks up `name` as it was just before the file `other` was deleted. It uses
- * the last earlier state of the tree that the cluster keeps and that has
- * `other`. Returns false if that state lacks `name`; *attr then describes the
- * nearest directory above `name`.
+ * Looks up `name` in the tree as it was just before the file `other` was
+ * deleted. That is the last saved state of the tree that still has `other`.
+ * Returns false if that state lacks `name`. *attr then describes the nearest
+ * directory above `name`.
  */
 bool undelete_tree_find_beside(struct undelete_tree *tree,
 			       const struct undelete_name *other,

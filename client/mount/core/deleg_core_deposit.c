@@ -7,9 +7,12 @@
 
 #include "common/units.h"
 
-/* The most data in one deposit until the link has proved to be fast. Batches
- * wait on the link behind a deposit, and the cluster breaks a delegation if no
- * batch arrives for too long. */
+/*
+ * The limit for the data in one deposit, as long as the link has not proved to
+ * be fast. A deposit is file data that is sent ahead of its command. While it
+ * is being sent, batches of commands wait behind it. The cluster breaks the
+ * delegation if no batch arrives for too long.
+ */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
 /*

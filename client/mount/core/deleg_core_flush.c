@@ -12,10 +12,10 @@
 #define AGE_MIN_NS (5 * NS_PER_SEC)
 #define AGE_MAX_NS (30 * NS_PER_SEC)
 /*
- * The mount keeps a delegation for at least the duration of this many commits
- * before it ends it for its age. That time is limited by AGE_MIN_NS and
- * AGE_MAX_NS. Ending it sooner would be wasteful, because a new delegation
- * costs a program such as cp -r about ten commits.
+ * The mount ends a delegation that has become too old. The age limit is the
+ * time that this many commits take, but lies between AGE_MIN_NS and AGE_MAX_NS.
+ * A lower limit would waste time, because a new delegation costs a program such
+ * as cp -r about ten commits.
  */
 #define AGE_COMMITS 150
 #define WALK_DIRS   8u
@@ -269,7 +269,10 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 	if (outbox->deposits != NULL &&
 	    (outbox_has_begun(outbox) || must_send_all(core, now.raw_ns)))
 		return await_deposit(core, now, request, due_raw_ns);
-	/* If this condition holds, memory has run out; try again soon. */
+	/*
+	 * A batch is due, but none could be built. That means that memory has
+	 * run out, so try again soon.
+	 */
 	if (ending || outbox_has_begun(outbox))
 		return sleep_until(now.raw_ns + AGAIN_NS, due_raw_ns);
 	if (now.raw_ns >= renewal_raw_ns(core))
@@ -283,9 +286,9 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 
 /*
  * Returns true if a request that has failed with this error should be sent
- * again. NOSPC usually comes from a leader whose log is full. The error may
- * also come from one command inside the batch. The repetition then ends too,
- * because the cluster answers it with HOLD_LOST.
+ * again. NOSPC usually means that the leader's log is full for the moment.
+ * NOSPC may also come from one command inside the batch. The batch is then not
+ * repeated for ever, because the cluster answers the repetition with HOLD_LOST.
  */
 static bool is_worth_repeating(enum rfs_err err)
 {
@@ -328,18 +331,23 @@ static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
 }
 
 /*
- * Call at the end of a delegation. After a recall, the mount normally pauses
- * before it takes a new delegation. This function cancels that pause if the
+ * Call it at the end of a delegation. After a recall, the mount normally pauses
+ * before it takes a new delegation. This function cancels the pause if the
  * delegation has carried enough changes, and the recall has interrupted no
- * program. Hosts that take turns with whole jobs need no pause.
+ * program. Hosts that each finish a whole job before the next host begins need
+ * no pause.
  */
 static void judge_end(struct deleg_core *core, int64_t now_ns)
 {
 	const bool has_paid =
 		core->done >= DELEGATIONS_PARTS_PAID && !core->is_missed;
 
-	/* If a program is still walking a tree, the next delegation goes on
-	 * taking that tree. Otherwise forget the walk. */
+	/*
+	 * A program may be walking a directory tree. Remember that walk if the
+	 * delegation had many directories and was not recalled. The next
+	 * delegation then continues to acquire the same tree. Otherwise forget
+	 * the walk.
+	 */
 	if (core->is_recalled || core->dir_count < WALK_DIRS)
 		deleg_walk_end(&core->walk, core->is_recalled && !has_paid,
 			       now_ns);
@@ -445,8 +453,10 @@ static void batch_refused(struct deleg_core *core, struct deleg_core_now now,
 	}
 	if (flight->is_late && reply != NULL && parts > 0) {
 		commit_parts(core, (uint32_t)MIN(reply->value, parts));
-		/* All parts of this request are committed; the refusal concerns
-		 * a later part. */
+		/*
+		 * The cluster has committed all commands ("parts") of this
+		 * request. Its refusal concerns a later command.
+		 */
 		if (reply->value >= parts)
 			return;
 	}
@@ -486,8 +496,11 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	if (is_void)
 		outbox_void_deposits(&core->outbox);
-	/* A mount that is stopping repeats no request, except when the deposits
-	 * must be sent again, or the cluster has answered NO_SESSION. */
+	/*
+	 * Repeat the request if its data must be stored again (is_void), or if
+	 * the error is temporary. A mount that is stopping repeats after a
+	 * temporary error only if the cluster has answered NO_SESSION.
+	 */
 	if (is_void || (is_worth_repeating(err) &&
 			(!core->stopping || says_no_session(reply)))) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;

@@ -44,7 +44,10 @@ struct lockfile_request {
 	/* For RELEASE: the mount has unsent changes, which must be committed
 	 * before the lock is released (F51). */
 	bool sends_first;
-	/* The lock's owner may have byte-range locks on any file. */
+	/*
+	 * True if the owner of this request may hold byte-range locks, on this
+	 * file or another. Its wait could then be part of a deadlock.
+	 */
 	bool has_ranges;
 	int64_t begun_raw_ns;
 	/* How long the request is retried during an outage, counted from
@@ -119,8 +122,8 @@ struct lockfile {
 	/* The session that has the file's locks; 0 if there are no locks. */
 	_Atomic uint64_t held_in;
 	/*
-	 * When a session ends, the next session may get the file's locks back.
-	 * This is the latest session that has done so. The driver sets it.
+	 * The latest new session that has got the file's locks back after their
+	 * own session had ended. The driver sets it.
 	 */
 	_Atomic uint64_t heir;
 
@@ -139,13 +142,21 @@ struct lockfile {
 	/* The locks' session has ended, and no new session is in use yet. */
 	bool has_lapsed;
 	bool lost;
-	/* A mapping may have unsent changes that were made under a lock that
-	 * has since been released. */
+	/*
+	 * True if an mmap(2) mapping of the file may have unsent changes that
+	 * were made under a lock, and that lock has been released since.
+	 */
 	bool unwritten;
-	/* True once another client's use of this database index was logged. */
+	/*
+	 * The file may be the shared index of an SQLite or LMDB database. True
+	 * once the mount has warned that another client uses that index too.
+	 */
 	bool warned;
-	/* Another client has, or may have, locked byte 0 since this mount last
-	 * locked it. LMDB uses that byte (walindex.h). */
+	/*
+	 * True if another client may have locked byte 0 of the file since this
+	 * mount last locked that byte. LMDB locks byte 0 of its lock file
+	 * (walindex.h).
+	 */
 	bool is_byte_0_foreign;
 	/*
 	 * If a call could not reach the cluster during this pass over the
@@ -199,11 +210,14 @@ enum lockcall_op lockfile_reclaim_op(const struct locktable *table,
 bool lockfile_call_changes(const struct lockfile *file);
 
 /*
- * Returns a state from which the mount's next process could continue after a
- * crash. The cluster certainly has every lock in that state, however the
- * waiting requests and the call under way end. The result is either `file`
- * itself, or `copy`, which this function then fills in. The caller zeroes *copy
- * before, and calls lockfile_fini() for it afterwards.
+ * Returns the state of the file's locks to save for a crash, so that the
+ * mount's next process can continue from it. That state has only locks that the
+ * cluster certainly has, whatever happens to the waiting requests and to the
+ * call in progress.
+ *
+ * The result is either `file` itself, or `copy`, which this function then fills
+ * in. The caller zeroes *copy before, and calls lockfile_fini() for it
+ * afterwards.
  */
 const struct lockfile *lockfile_successor(const struct lockfile *file,
 					  struct lockfile *copy);

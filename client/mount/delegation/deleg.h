@@ -79,8 +79,11 @@ bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
 		  struct raftfs_attr *attr, enum rfs_err *err);
 void deleg_leave(struct deleg_state *deleg);
 
-/* Like deleg_change(), for a write or a fallocate. After false, the caller
- * makes the change outside the delegation, but does not call deleg_leave(). */
+/*
+ * Like deleg_change(), for a write or a fallocate. If it returns false, the
+ * caller has the cluster make the change. Unlike after deleg_change(), the
+ * caller must not call deleg_leave() afterwards.
+ */
 bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
 		 const struct command *write, struct deleg_origin origin,
 		 enum rfs_err *err);

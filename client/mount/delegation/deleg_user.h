@@ -22,10 +22,12 @@ struct deleg_user {
 };
 
 /*
- * The node may map the caller of a remote mount to another user. Returns the
- * command with that user: either `asked` itself, or room->command. If the
- * mount's copy of the directories lacks something that the permission check
- * needs, the cluster will make the change, and not the mount.
+ * The node may map a user of a remote mount to another user. Returns the
+ * command as that other user would send it. The result is either `asked`
+ * itself, or room->command.
+ *
+ * The permission check may need data that the mount's copy of the directories
+ * lacks. The mount then leaves the change to the cluster.
  */
 const struct command *deleg_user_command(struct deleg_state *deleg,
 					 struct raftfs *fs,

@@ -82,7 +82,10 @@ struct leases {
 	bool is_stopping;
 	bool has_warned;
 	uint64_t dropping_ino; /* The inode whose pages `thread` is dropping. */
-	/* A READ of dropping_ino was served during that drop. */
+	/*
+	 * True if the kernel has read pages of dropping_ino while its pages
+	 * were being dropped. The drop must then be repeated.
+	 */
 	bool is_refilled;
 	struct gate_waiter *waiters;
 	struct pool *rounds;
@@ -142,7 +145,10 @@ void leases_want_path(struct leases *leases, uint64_t dir);
 void leases_await_wanted(struct leases *leases, int64_t limit_ns);
 
 struct leases_counts {
-	/* Blocks of 1,024 inode numbers that have a leased inode. */
+	/*
+	 * The number of blocks that contain a leased inode. A block is a range
+	 * of 1,024 inode numbers.
+	 */
 	size_t blocks;
 	size_t names;  /* names that the kernel may still cache */
 };

@@ -425,8 +425,8 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_THIN_WINDOW:
 	case COMMAND_UNDO_POINT:
 		/*
-		 * These affect only reads of past states, which wait for all
-		 * commands anyway.
+		 * These commands affect only snapshots and other past states. A
+		 * read of a past state waits for all commands anyway.
 		 */
 		return;
 	case COMMAND_INVITE:
@@ -657,7 +657,11 @@ static bool listing_touched(const struct conflicts *limbo, struct kv *kv,
 		return true;
 	if (!query->with_attr || query->count == 0)
 		return false;
-	/* If the listing fails, the reply shows no attributes. */
+	/*
+	 * The listing is affected if a command may change the attributes of a
+	 * listed inode. A listing that fails shows no attributes, so it is not
+	 * affected.
+	 */
 	return query_readdir(kv, query->ino, query->cookie, look_at_listed,
 			     &listing, &end) == RFS_ERR_OK &&
 	       listing.touched;

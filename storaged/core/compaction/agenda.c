@@ -36,14 +36,16 @@
  */
 #define SHARED_PACE	  16u
 /*
- * For that limit, examining one range costs this many bytes plus the size of
- * the range's data.
+ * SHARED_PACE limits how many bytes of file ranges with shared chunks are
+ * examined. Each examined range counts with the size of its data, plus this
+ * fixed cost.
  */
 #define SHARED_LOOK_BYTES (8 * KIB)
 /*
- * When any chunk data becomes unused, the count of unused bytes is raised by
- * this extra amount. So even a small loss causes ranges with shared chunks to
- * be examined. The amount is added at most once in AGENDA_QUIET_NS.
+ * File ranges with shared chunks are examined in proportion to the chunk data
+ * that becomes unused (SHARED_PACE). This amount is added to the unused bytes,
+ * so that even a few such bytes cause some ranges to be examined. It is added
+ * at most once in AGENDA_QUIET_NS.
  */
 #define SHARED_LOSS_MIN_BYTES (256 * KIB)
 
@@ -62,8 +64,10 @@ struct area {
 	 */
 	uint64_t pass;
 	uint64_t lost_bytes;
-	/* Compaction has rewritten a window here, which may need another
-	 * rewrite. */
+	/*
+	 * True if compaction has rewritten a file range in this area. That
+	 * range may need another rewrite.
+	 */
 	bool was_rewritten;
 	/* when the area was added, or its last pass began */
 	int64_t since_ns;
@@ -83,8 +87,8 @@ struct area {
 enum {
 	BACKLOG_SHARED = WASTE_NONE,
 	/*
-	 * Windows that were not examined yet. They get the highest urgency,
-	 * because they may need it.
+	 * File ranges (windows) whose urgency is not known, because they were
+	 * not examined yet. To be safe, they are treated as the most urgent.
 	 */
 	BACKLOG_UNKNOWN = WASTE_HOLLOW,
 	/* Only agenda_decode() adds windows to this backlog. */
@@ -132,9 +136,9 @@ struct agenda {
 
 	struct backlog backlogs[BACKLOGS];
 	/*
-	 * BACKLOG_SHARED, the file ranges that share chunks, is examined in
-	 * rounds. This is the number of rounds that are still needed, so that
-	 * each range is examined once after chunk data last became unused.
+	 * The number of rounds through BACKLOG_SHARED that are still due. That
+	 * backlog has the file ranges that share chunks. After chunk data has
+	 * become unused, each of these ranges must be examined once more.
 	 */
 	uint32_t shared_rounds;
 	/*
@@ -195,8 +199,8 @@ static void put_off(struct agenda *agenda, uint32_t kind,
 	struct backlog *backlog = &agenda->backlogs[kind];
 
 	/*
-	 * The backlog is empty, so let its next round start at its first
-	 * window. end_round() normally resets `next`, but it is not called if
+	 * The backlog is empty, so its next round must start at the first file
+	 * range. end_round() normally resets `next`, but it is not called if
 	 * the backlog becomes empty during a round.
 	 */
 	if (backlog->set.count == 0 && kind != BACKLOG_SHARED)
@@ -528,9 +532,10 @@ bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 	const int64_t byte_ns = AGENDA_SEAMS_NS / (int64_t)AGENDA_SEAMS_BYTES;
 
 	/*
-	 * The disks are full, so only data in mostly unused chunks may be
-	 * rewritten. Queue the window to be examined again with is_full set,
-	 * which may find such data.
+	 * This file range has too many unused bytes, but the disks are too full
+	 * for an ordinary rewrite. Only data in mostly unused chunks may be
+	 * rewritten now. Queue the range to be examined again with is_full set,
+	 * which looks for such data.
 	 */
 	if (plan->need == WASTE_DEAD && agenda->least >= WASTE_HOLLOW &&
 	    !agenda->rest.is_full) {

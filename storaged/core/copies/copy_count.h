@@ -30,11 +30,18 @@ struct copy_count_node {
 	 * counts as a copy, even of chunks that it has (N4).
 	 */
 	bool is_witness;
-	bool keeps_all; /* it also keeps chunks that are in the object store */
+	/*
+	 * True if the node keeps all chunks on its disk, even those that the
+	 * object store has.
+	 */
+	bool keeps_all;
 	bool answers;
 	bool is_unlinked; /* the leader has no link to it, so it cannot catch up
 			   */
-	/* it has just reported that it has neither a state nor any chunk */
+	/*
+	 * True if the node has just reported that it has no database and no
+	 * chunks.
+	 */
 	bool is_empty;
 	bool is_working;  /* it is still reading or repairing its chunks */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
@@ -50,7 +57,10 @@ struct copy_count_node {
 struct copy_count {
 	struct copy_count_node nodes[COPY_COUNT_NODES_MAX];
 	uint32_t count;
-	/* The cluster has an object store, which is unreachable or lost. */
+	/*
+	 * True if the cluster has an object store, and that store is
+	 * unreachable or lost.
+	 */
 	bool doubts_store;
 	/* Returns false for a chunk that is freed, or that the object store
 	 * has. */
@@ -85,8 +95,8 @@ void copy_count_sum(const struct copy_count *copy_count,
 		    uint64_t chunks[COPY_COUNT_NODES_MAX + 1]);
 
 /*
- * Returns true if the chunk can be had only from a node that does not answer.
- * This applies to a chunk that some node lists as bad, and that is not known to
+ * Returns true if some node lists the chunk as bad, and only a node that does
+ * not answer could still supply it. Returns false for a chunk that is known to
  * be lost.
  */
 bool copy_count_is_unreachable(const struct copy_count *copy_count,

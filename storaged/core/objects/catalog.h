@@ -30,7 +30,10 @@ enum catalog_mode {
 	 * The object store is being turned off: all nodes download all chunks.
 	 */
 	CATALOG_RETURNING = 2,
-	/* The last step of turning it off: the objects are deleted. */
+	/*
+	 * The last step of turning the object store off: the objects are
+	 * deleted.
+	 */
 	CATALOG_EMPTYING = 3,
 };
 
@@ -71,14 +74,17 @@ struct catalog {
 	 */
 	uint64_t adopted_below;
 	/*
-	 * Log index at which this cluster last moved to a new folder of the
-	 * bucket, and left the older objects to another cluster. 0 if no
-	 * objects belong to another cluster.
+	 * The log index at which this cluster last moved to a new folder of the
+	 * bucket. The objects from before that move belong to another cluster.
+	 * 0 if no objects belong to another cluster.
 	 */
 	uint64_t forked_index;
-	/* Progress of CATALOG_OP_SCAN: chunks with lower ids were queued for
-	 * upload, and UINT64_MAX means all chunks. In CATALOG_EMPTYING it is an
-	 * object id. */
+	/*
+	 * The progress of CATALOG_OP_SCAN, which queues the existing chunks for
+	 * upload. Chunks with lower ids are done; UINT64_MAX means that all
+	 * are. In the mode CATALOG_EMPTYING, the scan goes through the objects
+	 * instead, and this is the id of the last one that is done.
+	 */
 	uint64_t scanned_below;
 	/*
 	 * No checkpoint or backup needs a state before this log index. So
@@ -98,7 +104,10 @@ enum catalog_kind { CATALOG_DATA = 0, CATALOG_CHECKPOINT = 1 };
 enum catalog_life { CATALOG_OPEN = 0, CATALOG_STORED = 1, CATALOG_DEAD = 2 };
 
 struct catalog_object {
-	/* the log index of the OBJECT_OP_BEGIN that announced it */
+	/*
+	 * The object's id: the log index of the OBJECT_OP_BEGIN that announced
+	 * the object.
+	 */
 	uint64_t id;
 	uint64_t generation;
 	/*
@@ -194,12 +203,12 @@ struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
 bool catalog_is_needed(struct kv *kv, const struct catalog_object *dead);
 
 /*
- * The position of the search of catalog_names_lost_object(), so that it does
+ * The position of catalog_names_lost_object() in its search, so that it does
  * not read the same records again. Initially all zero.
  *
- * The search looks for a damaged object that went out of use after the newest
- * checkpoint. That checkpoint may still need the object. The object's record
- * stays until a later checkpoint is stored.
+ * That function looks for a damaged object that the newest checkpoint may still
+ * need. Such an object was in use when the checkpoint was taken, and is unused
+ * now. Its record is kept until a later checkpoint is stored.
  */
 struct catalog_loss_search {
 	uint64_t checkpoint_id;

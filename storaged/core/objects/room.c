@@ -19,10 +19,11 @@
  */
 #define BACKLOG_BYTES (32 * MIB)
 /*
- * While uploads stall, writers are slowed. They then need at least
- * LAST_MARGIN_SEC seconds to fill one margin, the last free space above the
- * reserve. They also write at most STALLED_RATE bytes a second, because a full
- * disk is noticed only once a second.
+ * While uploads to the object store stall, writers are slowed down by two
+ * limits. They must take at least LAST_MARGIN_SEC seconds to fill the last free
+ * space above the disk's reserve (one margin, see MARGIN_SHARE). They may also
+ * write at most STALLED_RATE bytes a second, because a full disk is noticed
+ * only once a second.
  */
 #define LAST_MARGIN_SEC 8u
 #define STALLED_RATE	(16 * MIB)

@@ -8,8 +8,9 @@
 
 #define LEDGER_IMAGE_BYTES (6 * 8)
 /*
- * Size of the three leaving_ fields. They are stored after the fixed part only
- * if they count a file or byte, or if the `reserved` fields follow.
+ * The stored size of the three leaving_ fields of struct quota_usage. They
+ * follow the fixed part of the record. They are left out if leaving_bytes and
+ * leaving_files are 0, and no `reserved` fields are stored after them.
  */
 #define LEAVING_BYTES (3 * 8)
 /*

@@ -215,17 +215,20 @@ void delegations_end_session(struct apply *a, uint64_t session);
 
 /*
  * Returns the number of a delegation that this session must return, or 0 if
- * there is none. A broken delegation counts too if it still delays others on
- * this session's behalf (guards.h). *wanted becomes the inode that another
- * session wants, or 0 for no particular inode.
+ * there is none. That may also be a delegation that the cluster has broken, if
+ * it still makes changes of other sessions wait (guards.h). *wanted becomes the
+ * inode that another session wants, or 0 for no particular inode.
  */
 RFS_MUST_USE uint64_t delegations_recalled(struct kv *kv, uint64_t session,
 					   uint64_t *wanted);
 
-/* Call this before a session is ended by force. Its mount may still answer
- * programs from its own copy (H8, Q6). So its delegations do not end at once:
- * they are recalled, and end like those of a silent holder. Returns true if one
- * of them is a directory delegation. */
+/*
+ * Call this before a session is ended by force. The session's mount may still
+ * answer programs from its own copy of the delegated inodes (H8, Q6). So the
+ * delegations must not end at once. This function recalls them, and they end
+ * when the recall times out. Returns true if one of them is a directory
+ * delegation.
+ */
 bool delegations_fence(struct apply *a, uint64_t session);
 
 #endif

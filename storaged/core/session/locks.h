@@ -20,9 +20,12 @@
 #include "common/locktable.h"
 #include "storaged/core/apply.h"
 
-/* A waiting request has a ticket: the log index of its entry, shifted left by
- * this many bits. The low bits are 0 for a COMMAND_LOCK, and n for the n-th
- * lock, counted from 1, of a returned table. */
+/*
+ * A waiting lock request is identified by a ticket. The ticket is the log index
+ * of the request's entry, shifted left by this many bits. For a COMMAND_LOCK,
+ * the low bits are 0. A mount that returns a lock delegation sends many locks
+ * in one entry; the low bits then number those locks, from 1.
+ */
 #define LOCKS_TICKET_BITS 12u
 
 /*
@@ -56,7 +59,10 @@ struct locks_record {
 	 * delegation), or 0.
 	 */
 	uint64_t borrower;
-	/* the borrower was asked to give the locks back */
+	/*
+	 * True if the session in `borrower` was asked to return its lock
+	 * delegation.
+	 */
 	bool recalled;
 	struct locktable table; /* empty while there is a borrower */
 };

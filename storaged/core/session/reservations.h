@@ -72,11 +72,13 @@ enum reservations_obstacle {
 RFS_MUST_USE enum rfs_err reservations_admit_hold(struct apply *a);
 
 /*
- * Returns true if one of the DELEGATIONS_NAMES_MAX names after the readdir
- * cookie is a file that counts for another quota than dir. A mount with a
- * delegation assumes that each file has the quota of its directory. That is
- * wrong for a file that had names inside and outside a quota when the quota was
- * set.
+ * Returns true if `dir` contains a file that counts for another quota than
+ * `dir` does. It examines only the next DELEGATIONS_NAMES_MAX names after the
+ * readdir cookie.
+ *
+ * A mount with a delegation assumes that each file has the quota of its
+ * directory. That is wrong for a file that had hard links both inside and
+ * outside a quota when the quota was set.
  */
 RFS_MUST_USE bool reservations_has_foreign_file(struct kv *kv,
 						const struct inode *dir,

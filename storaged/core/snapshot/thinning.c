@@ -16,8 +16,9 @@
  */
 #define FINEST_SHIFT 10u
 /*
- * The last pass. It drops any state that keeps much overwritten data, whatever
- * gap results.
+ * The number of the last and most aggressive pass over the past states. That
+ * pass drops any state that keeps much overwritten data, however large a gap in
+ * time this leaves.
  */
 #define BOLDEST	     5u
 #define WORTH_MAX    256u
@@ -203,12 +204,13 @@ static bool judge_next(struct thinning *thinning, struct kv *kv,
 }
 
 /*
- * Starts the next pass, which drops past states more readily. Returns false if
- * there is no such pass.
+ * Starts the next pass over the past states, which drops them more readily than
+ * the previous pass. Returns false if no pass is left.
  *
- * oldest_worth counts the deleted files that only the oldest state still shows.
- * If it is 0, the BOLDEST pass is left out. It is then better to drop the
- * oldest state than to leave a gap of more than a quarter of a state's age.
+ * The last pass, BOLDEST, may leave gaps of more than a quarter of a state's
+ * age. It is skipped if oldest_worth is 0, which means that no deleted file
+ * depends on the oldest state alone. Dropping the oldest state is then better
+ * than such a gap.
  */
 static bool begin_bolder_pass(struct thinning *thinning)
 {
@@ -249,9 +251,10 @@ enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 		return THINNING_BUSY;
 	}
 	/*
-	 * If the oldest state or its neighbour has gone, count oldest_worth
-	 * again. The oldest state may now be the only one that shows some of
-	 * the neighbour's deleted files.
+	 * oldest_worth is the number of deleted files that only the oldest
+	 * state shows. It must be counted again if the oldest or the second
+	 * oldest state was dropped meanwhile. Files of the second oldest state
+	 * may now be in the oldest state alone.
 	 */
 	const bool is_same = thinning->oldest_ns == oldest.moment.ts_ns &&
 			     thinning->second_ns == oldest.newer.ts_ns;
@@ -303,8 +306,9 @@ int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta)
 	struct moment last;
 
 	/*
-	 * Keep the saved state that shows the tree at the new start of the
-	 * retention window.
+	 * Cut off about the oldest quarter of the retention window. Let the new
+	 * window begin at the last saved state within that quarter, because
+	 * that state still shows the tree at the time of the cut.
 	 */
 	if (moment_up_to(kv, first_ns + (meta->ts_ns - first_ns) / 4, &last) ==
 		    RFS_ERR_OK &&

@@ -220,8 +220,10 @@ static void end_quota(struct apply *a, const struct quota_usage *ledger)
 	a->meta.quota_count--;
 }
 
-/* Returns true if the command leaves no limit. `old` is NULL if there is no
- * quota yet. */
+/*
+ * Returns true if the quota has no limit left after this command. `old` is the
+ * quota before the command, or NULL if there was none.
+ */
 static bool clears(const struct command *command, const struct quota_usage *old)
 {
 	const struct command_limits limits = command_limits(command);
@@ -370,9 +372,11 @@ static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 
 /*
  * Checks that the files and bytes fit into the directory quota and the user's
- * quota. Returns OK, DQUOT, or HELD if the command must wait for room. The
- * state machine itself ends that wait, by log time. So a refusal is recorded,
- * and a repetition of the command cannot succeed later.
+ * quota. Returns OK, DQUOT, or HELD if the command must wait for room.
+ *
+ * The state machine itself decides when that wait has lasted too long, by the
+ * timestamps of log entries. The refusal is therefore recorded as the command's
+ * result, and a repetition of the command cannot succeed later.
  */
 static enum rfs_err ask_strictly(struct apply *a, uint64_t quota, uint64_t uid,
 				 uint64_t files, uint64_t bytes)
@@ -534,15 +538,17 @@ static bool is_far_beyond(struct kv *kv, uint64_t quota)
 }
 
 /*
- * Returns true if a subtree, or a file with several hard links, may move or be
- * linked into another quota. This is allowed only for a change that a mount
- * made under a delegation, and sends after that delegation was broken.
+ * Returns true if a subtree, or a file with several hard links, may be moved or
+ * linked into another quota. Normally that is forbidden. The exception is a
+ * change that a mount has made under a directory delegation, and sends after
+ * the cluster has broken that delegation.
  *
- * A mount makes no such change if it knows the quota. So the quota must be
- * newer than the delegation. For an untrusted ("metered") sender, that is
- * verified by their numbers, which are log indexes. Such a sender could also
- * pile up subtrees of unknown size between two quotas without end. So neither
- * quota may be far beyond its limit.
+ * An untrusted ("metered") sender must pass two more checks. First, one of the
+ * two quotas must be newer than the delegation, because a mount makes no such
+ * change across quotas that it knows. The numbers of quotas and delegations are
+ * log indexes, so they show which is newer. Second, neither quota may be far
+ * beyond its limit. Otherwise the sender could add subtrees of unknown size to
+ * a quota without end.
  */
 static bool may_cross(struct apply *a, const struct inode *inode,
 		      const struct inode *parent)
@@ -595,9 +601,11 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 	    !may_cross(a, inode, parent))
 		return RFS_ERR_XDEV;
 	/*
-	 * No regular file may move into a quota that was allowed to exceed its
-	 * limit. Even an empty file may have unsent data in a mount, which the
-	 * quota cannot refuse later. So a user could bring in data without end.
+	 * The target quota may be over its limit, because it had to accept
+	 * writes that a mount had already reported as done. Refuse to move a
+	 * regular file into such a quota. Even an empty file may have unsent
+	 * data in a mount, which the quota would have to accept too. A user
+	 * could otherwise bring in data without end.
 	 */
 	if (inode_is(inode, INODE_TYPE_REGULAR) && !a->overdraft.is_allowed &&
 	    overdraft_is_open(a->kv, parent->quota))

@@ -98,7 +98,10 @@ struct scenario {
 	 */
 	double recovered_us;
 	void (*each_second)(struct sim *sim, uint32_t second);
-	/* Limits that the mean of a few seeds must keep; 0 means no limit. */
+	/*
+	 * Upper limits for the results, each averaged over runs with a few
+	 * random seeds; 0 means no limit.
+	 */
 	struct {
 		double rms_us, max_us, bound_mean_us, recover_s, usable_s;
 		double packets_per_s; /* of one node */

@@ -35,7 +35,11 @@ enum fs_kind {
 	FS_TRUNCATE,	    /* [ino length] */
 	FS_PUNCH,	    /* [ino offset length] */
 	FS_COPY,	    /* [ino offset length other other_offset] */
-	FS_CLONE,	    /* [ino name other: a file in a snapshot] */
+	/*
+	 * Makes `name` in the directory `ino` a copy of `other`, a file in a
+	 * snapshot. [ino name other]
+	 */
+	FS_CLONE,
 	FS_SNAPSHOT,	    /* [name] */
 	FS_REMOVE_SNAPSHOT, /* [name] */
 	/*
@@ -70,7 +74,9 @@ struct fs_op {
 	uint32_t name, other_name;
 	uint32_t flags;
 	uint64_t offset, other_offset, length;
-	/* the bytes to write; never empty if they are used */
+	/*
+	 * The bytes to write. Never empty in an operation that uses this field.
+	 */
 	struct bytes data;
 };
 

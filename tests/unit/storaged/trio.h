@@ -67,15 +67,19 @@ struct trio {
 	uint32_t relays;
 	/*
 	 * A command that the leader has inherited from an earlier leader,
-	 * without knowing whether it is committed. While it is set, each
-	 * request for a read index decrements limbo_reads. Requests are refused
-	 * until limbo_reads reaches 0; the command is then committed.
+	 * without knowing whether it is committed. While this command is set,
+	 * the simulated raftd refuses requests for a read index. Each request
+	 * decrements limbo_reads, and the command is committed when that count
+	 * reaches 0.
 	 */
 	struct {
 		uint8_t *data;
 		size_t bytes;
 	} limbo;
-	/* A test can save `reads` here, to wait for the next read. */
+	/*
+	 * A place for a test to save the counter `reads`, so that it can wait
+	 * until that counter rises.
+	 */
 	uint32_t reads_before;
 	uint32_t limbo_reads;
 	/*
