@@ -99,7 +99,7 @@ struct evidence_clock {
  * instant.
  */
 struct evidence {
-	const struct interval *utc;  /* NULL if UTC is not known */
+	const struct interval *utc; /* NULL if UTC is not known */
 	/*
 	 * The date that an administrator gave with `raftfs clock set`; NULL if
 	 * none.

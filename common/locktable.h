@@ -31,7 +31,7 @@
  * As lock.last: the lock extends to the end of the file, however large it
  * grows.
  */
-#define LOCKTABLE_END	    UINT64_MAX
+#define LOCKTABLE_END UINT64_MAX
 
 enum lock_kind {
 	LOCK_RANGE = 0, /* fcntl(2) */
@@ -45,8 +45,8 @@ struct lock {
 	 * the session.
 	 */
 	uint64_t owner;
-	uint64_t first;	  /* first byte */
-	uint64_t last;	  /* last byte, included */
+	uint64_t first; /* first byte */
+	uint64_t last;	/* last byte, included */
 	/* Identifies a waiting request; 0 for a granted lock. */
 	uint64_t ticket;
 	uint32_t pid; /* for F_GETLK */

@@ -23,7 +23,7 @@
 /*
  * The next three constants are part of the log's format, and must not change.
  */
-#define SHIFTLINE_LEAD_NS      (128 * NS_PER_SEC)
+#define SHIFTLINE_LEAD_NS (128 * NS_PER_SEC)
 /*
  * The shift is cluster time minus a log entry's timestamp. Its rate of change
  * stays within this distance of a fixed middle value. Only an abrupt correction

@@ -8,7 +8,7 @@
 #define RAFTFS_COMMON_VERSION_FATE_H
 
 enum version_fate {
-	VERSION_CURRENT = 0,  /* The version is still the file's present one. */
+	VERSION_CURRENT = 0, /* The version is still the file's present one. */
 	/* The file was modified; the path leads to the same inode. */
 	VERSION_CHANGED = 1,
 	VERSION_REPLACED = 2, /* Another file has taken the name. */

@@ -189,9 +189,10 @@ static void look_for_founders(struct findings *found)
 
 /* Appends a part to the line, after `before`, and also to a topic. The topic
  * gets only the separator with which `before` begins, such as ", " or "; ". */
-static void __attribute__((format(printf, 4, 5)))
-tell(struct verdict *verdict, enum verdict_topic topic, const char *before,
-     const char *format, ...)
+static void __attribute__((format(printf, 4, 5))) tell(struct verdict *verdict,
+						       enum verdict_topic topic,
+						       const char *before,
+						       const char *format, ...)
 {
 	char part[sizeof(verdict->line)];
 	va_list args;

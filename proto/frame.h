@@ -17,7 +17,7 @@
 #define FRAME_BODY_BYTES_MAX (4u * 1024 * 1024)
 #define FRAME_VERSION	     1u
 /* a bit in `version`: the frame carries a file descriptor */
-#define FRAME_WITH_FD	     0x8000u
+#define FRAME_WITH_FD 0x8000u
 
 /*
  * The frame types of all protocols. No number is used twice, so a message on

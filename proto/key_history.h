@@ -18,7 +18,7 @@
 
 #define KEY_HISTORY_ENDING "history"
 /* limited so that the history fits into a hello message of 4 KiB */
-#define KEY_HISTORY_MAX	   16u
+#define KEY_HISTORY_MAX 16u
 
 /*
  * One renewal of a key. The history file and the hello message hold these

@@ -19,9 +19,9 @@ struct page_slot {
 	uint32_t version;
 	/* serial number of the present page; 0 before the first page */
 	uint64_t generation;
-	int fd;		     /* for the page's writer, or -1 */
-	int reader_fd;	     /* read-only, for the readers, or -1 */
-	void *map;	     /* the supervisor's mapping, or NULL */
+	int fd;	       /* for the page's writer, or -1 */
+	int reader_fd; /* read-only, for the readers, or -1 */
+	void *map;     /* the supervisor's mapping, or NULL */
 	/*
 	 * The supervisor's mapping of the previous page, until
 	 * pages_supersede(); otherwise NULL.

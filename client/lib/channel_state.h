@@ -52,7 +52,7 @@ struct channel {
 	 */
 	bool is_searching;
 	struct link link;
-	int wake_fd;  /* eventfd that wakes the thread that does the I/O */
+	int wake_fd; /* eventfd that wakes the thread that does the I/O */
 	/*
 	 * True while one of the waiting threads does the I/O for all calls
 	 * ("pumps", see channel.h).

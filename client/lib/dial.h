@@ -30,7 +30,7 @@ struct dial_export {
 struct dial {
 	/* Inputs, set by the caller. */
 	struct tls *tls;
-	struct known known;	    /* the nodes to dial */
+	struct known known; /* the nodes to dial */
 	/*
 	 * Identifies the client's cluster; no node of another cluster is taken.
 	 */

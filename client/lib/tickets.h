@@ -47,7 +47,7 @@ struct tickets {
 	 * The inode of a directory whose ticket is never forgotten; 0 if none.
 	 */
 	uint64_t pinned;
-	_Atomic size_t known; /* 0 if no ticket was ever seen */
+	_Atomic size_t known;	   /* 0 if no ticket was ever seen */
 	struct tickets_copy *copy; /* NULL if no copy is kept */
 };
 

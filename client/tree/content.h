@@ -11,7 +11,7 @@
 
 /* A source file that is read once, in pieces, until the reads reach its end. */
 struct content {
-	const struct handle *from;    /* borrowed */
+	const struct handle *from; /* borrowed */
 	/*
 	 * A progress counter to which the copied bytes are added, holes
 	 * included. May be NULL.

@@ -13,7 +13,7 @@
  * The detector divides time into blocks of DETECTOR_BLOCK_NS, and notes the
  * leader's longest silence in each. It remembers this many recent blocks.
  */
-#define DETECTOR_WINDOW	  300
+#define DETECTOR_WINDOW 300
 /*
  * This many blocks must have ended before the detector gives a limit for the
  * leader's silence.

@@ -18,7 +18,7 @@ enum trend_kind {
 	TREND_OFFSET, /* the node's cluster time minus that of this node */
 	/* the bound on the error of the node's clock, as the node reports it */
 	TREND_BOUND,
-	TREND_RTT,   /* round trip of time packets from this node */
+	TREND_RTT, /* round trip of time packets from this node */
 	/*
 	 * This kind and the following ones come from counters of the node's
 	 * storaged.

@@ -12,7 +12,7 @@
 
 enum outcome {
 	OUTCOME_FINAL,
-	OUTCOME_RETRY,	   /* repeat the request after a pause */
+	OUTCOME_RETRY, /* repeat the request after a pause */
 	/* the page of a listing was empty: go on with document.token */
 	OUTCOME_NEXT_PAGE,
 };

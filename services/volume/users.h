@@ -15,7 +15,7 @@ struct users_host {
 	struct volume_pool *pool;
 	/* the driver's name, with which its mounts are marked */
 	const char *driver;
-	const char *name;   /* the host's name in messages */
+	const char *name; /* the host's name in messages */
 };
 
 /*

@@ -87,7 +87,7 @@ struct apply {
 	 * (batch.h). The next fields describe the part that is being applied.
 	 * They are 0 outside a batch.
 	 */
-	uint32_t part;	  /* the part's number, from 0 */
+	uint32_t part; /* the part's number, from 0 */
 	/*
 	 * id of the directory delegation under which the client made the change
 	 */

@@ -18,7 +18,7 @@
 enum op_class {
 	OP_CLASS_NONE = 0, /* no such op */
 	OP_CLASS_SESSION,
-	OP_CLASS_NAME,	/* a name in the directory `ino` */
+	OP_CLASS_NAME, /* a name in the directory `ino` */
 	/* the content or attributes of files, or who has them open */
 	OP_CLASS_INODE,
 	OP_CLASS_XATTR, /* the extended attribute `name` of `ino` */
@@ -54,7 +54,7 @@ enum op_trait {
 	OP_REMOTE_BATCHED = 1 << 7,
 	/* The op's result.value goes to the client in FileReply.value. */
 	OP_REPLIES_VALUE = 1 << 8,
-	OP_WRITES = 1 << 9,	   /* The op writes data into the file `ino`. */
+	OP_WRITES = 1 << 9, /* The op writes data into the file `ino`. */
 	/*
 	 * The op adds metadata, so a full disk may refuse it even if it carries
 	 * no data.

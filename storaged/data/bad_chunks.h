@@ -29,7 +29,7 @@ struct bad_chunks {
 	const struct chunks *chunks;
 	struct table entries;
 	size_t untried_count;
-	uint64_t changes;	  /* grows whenever the list changes */
+	uint64_t changes; /* grows whenever the list changes */
 	/*
 	 * Ranges of ids that contain the bad chunks that did not fit into
 	 * `entries`.

@@ -23,7 +23,7 @@ struct changeset {
 	int64_t grown_bytes;
 	/* Bytes of stored records that these changes make obsolete. */
 	uint64_t dead_bytes;
-	bool is_incomplete;  /* memory ran out */
+	bool is_incomplete; /* memory ran out */
 };
 
 void changeset_put(struct changeset *set, struct bytes key, struct bytes value);

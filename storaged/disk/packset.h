@@ -79,7 +79,7 @@ struct packset {
 	size_t open_files;
 	uint64_t ticks;
 	uint64_t syncs_begun;
-	uint64_t rescans;	/* scans of packs whose index was damaged */
+	uint64_t rescans; /* scans of packs whose index was damaged */
 	/*
 	 * ids whose records may have been lost or damaged; packs_take_doubts()
 	 * takes them

@@ -46,7 +46,7 @@
  * A source's tier is 1 for a node, and one more for each host that has passed
  * the time on. A source is not followed if its tier is this high.
  */
-#define FOLLOWER_TIER_MAX	8u
+#define FOLLOWER_TIER_MAX 8u
 
 /*
  * The description that a time source gives of itself in every answer. A source

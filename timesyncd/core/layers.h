@@ -23,7 +23,7 @@
 /* The struct must not be moved in memory after layers_init(). */
 struct layers {
 	struct timesync *timeline;
-	struct timesync *utc;	  /* NULL if there is no external reference */
+	struct timesync *utc; /* NULL if there is no external reference */
 	/*
 	 * Follows NTP servers that are other raftfs clusters without UTC. NULL
 	 * until such a server answers.

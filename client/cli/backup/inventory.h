@@ -73,7 +73,7 @@ bool inventory_was_visited(struct scratch *map, uint64_t ino);
 /* --- spans: where byte ranges of data chunks are stored --- */
 
 enum inventory_spans {
-	INVENTORY_STORED = 's',	  /* ranges that the backup archives contain */
+	INVENTORY_STORED = 's', /* ranges that the backup archives contain */
 	/*
 	 * ranges that a restore has counted while it measures how much it will
 	 * write

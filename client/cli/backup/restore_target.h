@@ -19,7 +19,7 @@
 enum restore_stage {
 	RESTORE_EMPTY,
 	RESTORE_FILLING,
-	RESTORE_WHOLE,	 /* all entries of the directory were restored */
+	RESTORE_WHOLE, /* all entries of the directory were restored */
 	/* The restore has finished, but some entries could not be restored. */
 	RESTORE_PARTIAL,
 };

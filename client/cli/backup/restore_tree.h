@@ -21,7 +21,7 @@ enum restore_role {
 	 * to them.
 	 */
 	RESTORE_TOP,
-	RESTORE_INNER,	  /* below a RESTORE_TOP directory */
+	RESTORE_INNER, /* below a RESTORE_TOP directory */
 };
 
 /*

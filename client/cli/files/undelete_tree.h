@@ -33,7 +33,7 @@ struct undelete_name {
 	 * journal.
 	 */
 	bool is_inside;
-	bool was_moved;	 /* A file that had this name was renamed. */
+	bool was_moved; /* A file that had this name was renamed. */
 	/* The directory holds the volumes of a CSI or Docker volume driver. */
 	bool is_pool;
 	/*

@@ -28,8 +28,8 @@ enum applock_need {
 	 * applock_doubt). Put the result into call.err.
 	 */
 	APPLOCK_NEEDS_SETTLE,
-	APPLOCK_NEEDS_CALL,    /* run `call` */
-	APPLOCK_NEEDS_PAUSE,   /* wait for pause_ns */
+	APPLOCK_NEEDS_CALL,  /* run `call` */
+	APPLOCK_NEEDS_PAUSE, /* wait for pause_ns */
 };
 
 struct applock {

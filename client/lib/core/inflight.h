@@ -87,7 +87,7 @@ struct inflight {
 	 */
 	_Atomic size_t node;
 	bool connected;
-	bool fails_over;    /* if true, failover.h chooses the node */
+	bool fails_over; /* if true, failover.h chooses the node */
 	/* The node's last notice said that the node is not healthy. */
 	bool is_node_sick;
 	/* The earliest time of the next attempt to connect. */
@@ -98,7 +98,7 @@ struct inflight {
 	 * (inflight_shun()).
 	 */
 	int64_t shunned_ns;
-	bool must_pause;    /* pause before the next connection */
+	bool must_pause; /* pause before the next connection */
 	/*
 	 * While the client prepares a move to another node, it sends no large
 	 * writes, so that it need not send them twice. They wait until this

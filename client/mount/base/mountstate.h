@@ -240,7 +240,7 @@ struct mountstate_inode {
  */
 struct mountstate_note {
 	_Atomic uint64_t owner;
-	uint32_t next;	/* index of the next part plus 1; 0 in the last part */
+	uint32_t next; /* index of the next part plus 1; 0 in the last part */
 	/*
 	 * The number of bytes in this part of the note and in all its later
 	 * parts.

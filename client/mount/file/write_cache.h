@@ -67,7 +67,7 @@ struct write_cache {
 	uint64_t appended_bytes;
 	/* The raw time at which the oldest change in `unsealed` was written. */
 	int64_t since_raw_ns;
-	int64_t stamp_ns;     /* the file time of the latest write */
+	int64_t stamp_ns; /* the file time of the latest write */
 
 	struct record record;
 	/*

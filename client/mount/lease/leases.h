@@ -150,7 +150,7 @@ struct leases_counts {
 	 * of 1,024 inode numbers.
 	 */
 	size_t blocks;
-	size_t names;  /* names that the kernel may still cache */
+	size_t names; /* names that the kernel may still cache */
 };
 
 struct leases_counts leases_count(struct leases *leases);

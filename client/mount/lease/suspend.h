@@ -22,7 +22,7 @@ struct suspend {
 
 	/* Protects the fields below. Take it before leases->lock. */
 	pthread_mutex_t lock;
-	int64_t stamp_ns;     /* the stamp_ns of the latest suspend_order() */
+	int64_t stamp_ns; /* the stamp_ns of the latest suspend_order() */
 	/*
 	 * Raw time at which the kernel may cache attributes again; 0 if caching
 	 * is not paused.

@@ -20,13 +20,13 @@
  * exclusive right (delegation) to the directory.
  */
 enum change_route {
-	CHANGE_NAMES,	   /* made under the delegation if possible */
+	CHANGE_NAMES, /* made under the delegation if possible */
 	/*
 	 * a change of plain or extended attributes; made under the delegation
 	 * if possible
 	 */
 	CHANGE_ATTRIBUTES,
-	CHANGE_WRITE,	   /* made under the delegation if it is small */
+	CHANGE_WRITE, /* made under the delegation if it is small */
 	/*
 	 * The mount never makes this change locally, but always sends it to the
 	 * node. It also removes the inode from its local copy of the delegated

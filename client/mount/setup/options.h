@@ -46,7 +46,7 @@ struct options {
 	unsigned long flags; /* the flags for mount(2) */
 	/* At least one option has set or cleared a bit of `flags`. */
 	bool names_flags;
-	char *others;	     /* options for libfuse, with commas between */
+	char *others; /* options for libfuse, with commas between */
 
 	struct fuse_args args; /* for libfuse */
 

@@ -31,7 +31,7 @@
 
 struct invitation {
 	uint8_t key[COMMAND_KEY_BYTES];
-	uint64_t index;	    /* log index of the entry that made it */
+	uint64_t index; /* log index of the entry that made it */
 	/* It expires when the timestamps of log entries reach this time. */
 	int64_t expires_ns;
 	bool is_used;

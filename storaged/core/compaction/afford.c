@@ -13,8 +13,8 @@
  * Pause for this multiple of a rewrite's duration, so that clients get three
  * quarters of the time.
  */
-#define REST_TIMES    3
-#define REST_MAX_NS   NS_PER_SEC
+#define REST_TIMES  3
+#define REST_MAX_NS NS_PER_SEC
 
 enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 			     bool has_room, uint64_t reserve_bytes)

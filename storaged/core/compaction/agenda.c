@@ -34,7 +34,7 @@
  * are examined. Their undetected waste is then at most about 1/SHARED_PACE of
  * their size.
  */
-#define SHARED_PACE	  16u
+#define SHARED_PACE 16u
 /*
  * SHARED_PACE limits how many bytes of file ranges with shared chunks are
  * examined. Each examined range counts with the size of its data, plus this
@@ -100,7 +100,7 @@ struct backlog {
 	struct window_set set;
 	/* the next window to examine in the present round through `set` */
 	struct window_id next;
-	int64_t rests_ns;      /* the backlog pauses until this time */
+	int64_t rests_ns; /* the backlog pauses until this time */
 };
 
 /*

@@ -97,7 +97,7 @@ struct waste_plan {
 	struct machine_range reach; /* the range of a RELOCATE command */
 	/* For RELOCATE: the value for command_set_after_ns(). */
 	int64_t after_ns;
-	uint32_t bytes;		    /* total length of the parts */
+	uint32_t bytes; /* total length of the parts */
 	/* Number of parts; 0 if the command only joins extent records. */
 	uint32_t count;
 	/* The ranges to copy. */

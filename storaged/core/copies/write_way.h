@@ -29,13 +29,13 @@ enum write_way {
 };
 
 struct write_facts {
-	uint64_t bytes;	 /* size of the write's data */
+	uint64_t bytes; /* size of the write's data */
 	/*
 	 * True if the client only wants the data stored, and a receipt for it.
 	 * No log entry is made yet.
 	 */
 	bool is_deposit;
-	bool is_synced;	 /* a program waits until the data is durable */
+	bool is_synced; /* a program waits until the data is durable */
 	/* The write is part of a stream of writes that share their syncs. */
 	bool in_stream;
 

@@ -120,10 +120,10 @@ struct catalog_object {
 	bool is_damaged; /* it is missing or wrong in the object store */
 	uint64_t bytes;
 	uint64_t live_bytes;
-	uint64_t covers;     /* for a checkpoint: the log index of its state */
+	uint64_t covers; /* for a checkpoint: the log index of its state */
 	/* log index of the entry after which the object was no longer in use */
 	uint64_t dead_index;
-	int64_t ts_ns;	     /* timestamp of its OBJECT_OP_BEGIN */
+	int64_t ts_ns; /* timestamp of its OBJECT_OP_BEGIN */
 };
 
 struct catalog_place {

@@ -10,7 +10,7 @@
  * Size of the optional field inode.quota at the end of a record. It is stored
  * only if inode.quota or inode.remap is set.
  */
-#define QUOTA_BYTES  8u
+#define QUOTA_BYTES 8u
 /*
  * Size of the optional field inode.remap. If that field is set, it is stored
  * after inode.quota.

@@ -9,9 +9,9 @@
 #include "common/err.h"
 #include "storaged/core/record/kv.h"
 
-#define INODE_ROOT	      UINT64_C(1)
-#define INODE_NAME_MAX	      255u
-#define INODE_SYMLINK_MAX     4095u
+#define INODE_ROOT	  UINT64_C(1)
+#define INODE_NAME_MAX	  255u
+#define INODE_SYMLINK_MAX 4095u
 /* the most hard links of a non-directory */
 #define INODE_LINKS_MAX	      65000u
 #define INODE_SIZE_MAX	      (UINT64_C(1) << 50)
@@ -43,8 +43,8 @@
 #define INODE_HAS_DEFAULT_ACL (1u << 1)
 #define INODE_HAS_CAPS	      (1u << 2) /* file capabilities */
 /* The file was made with O_TMPFILE. It never had a name, and may get one. */
-#define INODE_IS_UNNAMED      (1u << 3)
-#define INODE_TRAITS_ALL      0xfu
+#define INODE_IS_UNNAMED (1u << 3)
+#define INODE_TRAITS_ALL 0xfu
 
 /* A change of content whose extents are not all in place yet (shown.h). Offsets
  * [from, to) of the file show what the map has `shift` bytes further on. Other

@@ -19,7 +19,7 @@ enum key_kind {
 	KEY_OBJECT_SET = 'A',
 	/* [nothing] the object store's mode and totals */
 	KEY_CATALOG = 'B',
-	KEY_CLIENT = 'C',      /* [0, name] a remote client (client_record.h) */
+	KEY_CLIENT = 'C', /* [0, name] a remote client (client_record.h) */
 	/* [log index, object] an object that is unused since that index */
 	KEY_OBJECT_DEAD = 'D',
 	/* [time] an expired past state that awaits cleanup (moment.h) */
@@ -43,13 +43,13 @@ enum key_kind {
 	KEY_MOMENT = 'M',
 	/* [time] marks the past state of that time as a snapshot */
 	KEY_NAMED = 'N',
-	KEY_OBJECT = 'O',      /* [object] an object in the object store */
-	KEY_CONTENTS = 'P',    /* [object] the list of the object's chunks */
-	KEY_WAITING = 'Q',     /* [chunk id] a chunk that awaits its upload */
+	KEY_OBJECT = 'O',   /* [object] an object in the object store */
+	KEY_CONTENTS = 'P', /* [object] the list of the object's chunks */
+	KEY_WAITING = 'Q',  /* [chunk id] a chunk that awaits its upload */
 	/* [nothing] how far the periodic check of the object store has come */
 	KEY_OBJECT_PASS = 'R',
-	KEY_SNAPSHOT = 'S',    /* [0, name] finds a snapshot by its name */
-	KEY_TAG = 'T',	       /* [tag] finds a kept past state by its number */
+	KEY_SNAPSHOT = 'S', /* [0, name] finds a snapshot by its name */
+	KEY_TAG = 'T',	    /* [tag] finds a kept past state by its number */
 	/* [key, time] the value that the key had at that time (undo.c) */
 	KEY_UNDO = 'U',
 	/* [time, key] finds the KEY_UNDO records of one past state */
@@ -62,17 +62,17 @@ enum key_kind {
 	KEY_PROFILE = 'Y',
 	/* [delegation] a delegation that the cluster has broken (lapsed.h) */
 	KEY_LAPSED = 'Z',
-	KEY_XATTR = 'a',       /* [inode, name] an extended attribute */
+	KEY_XATTR = 'a', /* [inode, name] an extended attribute */
 	/*
 	 * [delegation, last inode] a range of inodes that the delegation covers
 	 */
 	KEY_HELD = 'b',
 	/* [directory, cookie] a name, in the order of listings */
 	KEY_COOKIE = 'c',
-	KEY_NAME = 'd',	       /* [directory, name] a name, for lookups */
+	KEY_NAME = 'd', /* [directory, name] a name, for lookups */
 	/* [extent map, end offset] an extent of a file */
 	KEY_EXTENT = 'e',
-	KEY_LOCKS = 'f',       /* [inode] a file's locks */
+	KEY_LOCKS = 'f', /* [inode] a file's locks */
 	/* [last chunk id] a range of chunk ids that a node may use */
 	KEY_GRANT = 'g',
 	/*
@@ -80,7 +80,7 @@ enum key_kind {
 	 * removals of files (orphan_acks.h)
 	 */
 	KEY_KEEPER = 'h',
-	KEY_INODE = 'i',       /* [inode] its attributes */
+	KEY_INODE = 'i', /* [inode] its attributes */
 	/*
 	 * [log index, session] a second key for each KEY_KEEPER record, which
 	 * sorts the sessions by the log index that they have acknowledged
@@ -88,15 +88,15 @@ enum key_kind {
 	KEY_SETTLED = 'j',
 	/* [chunk id] its size, hash and reference count */
 	KEY_CHUNK = 'k',
-	KEY_SYMLINK = 'l',     /* [inode] the target of a symbolic link */
-	KEY_META = 'm',	       /* [nothing] struct meta */
-	KEY_HOLD = 'n',	       /* [delegation] a delegation or lease */
-	KEY_ORPHAN = 'o',      /* [inode] an inode without a name */
+	KEY_SYMLINK = 'l', /* [inode] the target of a symbolic link */
+	KEY_META = 'm',	   /* [nothing] struct meta */
+	KEY_HOLD = 'n',	   /* [delegation] a delegation or lease */
+	KEY_ORPHAN = 'o',  /* [inode] an inode without a name */
 	/* [session, inode] the session has the inode open */
 	KEY_PIN = 'p',
-	KEY_QUOTA = 'q',       /* [kind, number] a quota (quota_usage.h) */
-	KEY_SECRET = 'r',      /* [nothing] the cluster's secret key */
-	KEY_SESSION = 's',     /* [session] a client's session */
+	KEY_QUOTA = 'q',   /* [kind, number] a quota (quota_usage.h) */
+	KEY_SECRET = 'r',  /* [nothing] the cluster's secret key */
+	KEY_SESSION = 's', /* [session] a client's session */
 	/* [kind and number] work left to later entries (deferred.h) */
 	KEY_TRASH = 't',
 	/*
@@ -124,7 +124,8 @@ enum key_kind {
 };
 
 #define KEYS_HEAD_BYTES 9u  /* the kind's letter and one number */
-#define KEYS_MAX_BYTES	264 /* the letter, one number and a name of 255 bytes */
+#define KEYS_MAX_BYTES	264 /* the letter, one number and a name of 255 bytes  \
+			     */
 
 struct key {
 	uint8_t data[KEYS_MAX_BYTES];

@@ -20,7 +20,7 @@
 #include "storaged/core/session/reservations.h"
 #include "storaged/core/tree/namespace.h"
 
-#define RUNS_MAX     (DELEGATIONS_NAMES_MAX + 1)
+#define RUNS_MAX (DELEGATIONS_NAMES_MAX + 1)
 /*
  * The most ranges of inode numbers that a command without the flag HOLD_TREE
  * adds to a delegation. With that flag, the limit is RUNS_MAX.

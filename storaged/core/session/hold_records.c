@@ -27,12 +27,12 @@
  * One flag bit has two meanings. It stores hold.is_whole if LAPSES is set, and
  * means YIELDS otherwise.
  */
-#define WHOLE	 YIELDS
+#define WHOLE YIELDS
 /*
  * One flag bit has two meanings. It stores hold.guards if LAPSES is set, and
  * means OF_FILES otherwise.
  */
-#define GUARDS	 OF_FILES
+#define GUARDS OF_FILES
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)

@@ -28,8 +28,8 @@
  * The most intervals that the retention window may have. One past state can be
  * saved in each.
  */
-#define HISTORY_STEPS_MAX     3000000
-#define HISTORY_STEP_MIN_NS   INT64_C(100000000)
+#define HISTORY_STEPS_MAX   3000000
+#define HISTORY_STEP_MIN_NS INT64_C(100000000)
 
 /*
  * After a past state (moment) has expired, its saved old values are cleared

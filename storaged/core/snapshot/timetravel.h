@@ -42,7 +42,7 @@ enum timetravel_doubt {
 
 struct timetravel_question {
 	int64_t at_ns;
-	bool relative;	/* at_ns was computed from the present cluster time */
+	bool relative; /* at_ns was computed from the present cluster time */
 	/*
 	 * True if a log entry was applied that is newer than the request. The
 	 * log has then passed the time at which the request came.

@@ -30,7 +30,7 @@
 #define CACHE_FILE_BYTES (CACHE_CELLS * CACHE_CELL_BYTES)
 
 struct cache_truth_file {
-	uint64_t ino;	 /* 0 until the file is made */
+	uint64_t ino; /* 0 until the file is made */
 	/* the session that has the file's delegation (exclusive right), or 0 */
 	uint64_t holder;
 	/*

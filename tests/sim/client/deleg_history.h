@@ -45,8 +45,8 @@
 enum deleg_kind {
 	/* creates the object, with the change's number as its uid */
 	DELEG_MAKE = 0,
-	DELEG_CHOWN,	/* sets the object's gid to the change's number */
-	DELEG_APPEND,	/* appends the change's number to the file */
+	DELEG_CHOWN,  /* sets the object's gid to the change's number */
+	DELEG_APPEND, /* appends the change's number to the file */
 	DELEG_MOVE,
 	DELEG_REMOVE,
 	DELEG_KINDS,

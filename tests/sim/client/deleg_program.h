@@ -21,7 +21,7 @@ struct deleg_program {
 	const uint64_t *dirs;
 	/* inode number of the directory that the program uses most */
 	uint64_t home;
-	double stray_chance;  /* chance of using another directory */
+	double stray_chance; /* chance of using another directory */
 	double sync_chance;
 	int64_t think_ns;
 	/*

@@ -160,8 +160,8 @@ struct lease_command {
 	 * the second.
 	 */
 	uint32_t places[2];
-	uint64_t ino;	    /* the inode that is changed or linked, or 0 */
-	uint64_t source;    /* the source inode of a copy */
+	uint64_t ino;	 /* the inode that is changed or linked, or 0 */
+	uint64_t source; /* the source inode of a copy */
 	bool exchanges;
 };
 

@@ -19,11 +19,11 @@
 #include "tests/sim/daemon/port.h"
 
 struct library_options {
-	const char *name;    /* borrowed for the library's life */
+	const char *name; /* borrowed for the library's life */
 	/* true if no fault freezes this client or cuts it off */
 	bool spared;
-	bool remote;	     /* true for a client on a host that is no node */
-	int64_t timeout_ns;  /* the time limit of each call */
+	bool remote;	    /* true for a client on a host that is no node */
+	int64_t timeout_ns; /* the time limit of each call */
 	/*
 	 * The largest age of data that reads may return; 0 for linearizable
 	 * reads.

@@ -53,7 +53,7 @@ struct lock_program {
 	struct lock_mount_request *request;
 	uint64_t alarm;
 	uint32_t change;
-	bool is_writing;   /* it waits for `change` to end */
+	bool is_writing; /* it waits for `change` to end */
 	/*
 	 * The session of the lock that `change` relies on. The cluster refuses
 	 * the change if that session has ended.

@@ -19,7 +19,7 @@
 #include "timesyncd/core/ntp.h"
 #include "timesyncd/daemon.h"
 
-#define SITE_NODES    5u
+#define SITE_NODES 5u
 /* This and the next are indexes into site.hosts. */
 #define SITE_CLIENT   SITE_NODES
 #define SITE_FOLLOWER (SITE_NODES + 1)

@@ -19,7 +19,7 @@
 #define VOLUME_CHUNK_DIR "bulk"
 
 struct volume {
-	char path[128];	       /* the node's data_dir */
+	char path[128]; /* the node's data_dir */
 	/*
 	 * The directory that stands for a second disk. It is inside `path`, and
 	 * empty if there is no such disk.

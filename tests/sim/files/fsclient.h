@@ -17,8 +17,8 @@
 struct fsclient;
 
 struct fsclient_plan {
-	uint32_t node;	 /* the node of the first attempt */
-	bool stays;	 /* all attempts go to that node */
+	uint32_t node; /* the node of the first attempt */
+	bool stays;    /* all attempts go to that node */
 	/*
 	 * True if the client waits for an answer until storaged itself gives
 	 * up.

@@ -24,17 +24,17 @@
 
 /* In brackets: the fields of struct fs_op that the operation uses. */
 enum fs_kind {
-	FS_CREATE = 0,	    /* [ino name flags] */
-	FS_PUT,		    /* [ino name flags data] */
-	FS_MKDIR,	    /* [ino name] */
-	FS_LINK,	    /* [ino name other: the file] */
-	FS_UNLINK,	    /* [ino name] */
-	FS_RMDIR,	    /* [ino name] */
-	FS_RENAME,	    /* [ino name other other_name flags] */
-	FS_WRITE,	    /* [ino offset flags data] */
-	FS_TRUNCATE,	    /* [ino length] */
-	FS_PUNCH,	    /* [ino offset length] */
-	FS_COPY,	    /* [ino offset length other other_offset] */
+	FS_CREATE = 0, /* [ino name flags] */
+	FS_PUT,	       /* [ino name flags data] */
+	FS_MKDIR,      /* [ino name] */
+	FS_LINK,       /* [ino name other: the file] */
+	FS_UNLINK,     /* [ino name] */
+	FS_RMDIR,      /* [ino name] */
+	FS_RENAME,     /* [ino name other other_name flags] */
+	FS_WRITE,      /* [ino offset flags data] */
+	FS_TRUNCATE,   /* [ino length] */
+	FS_PUNCH,      /* [ino offset length] */
+	FS_COPY,       /* [ino offset length other other_offset] */
 	/*
 	 * Makes `name` in the directory `ino` a copy of `other`, a file in a
 	 * snapshot. [ino name other]
