@@ -100,7 +100,7 @@ static void check_lag(struct findings *found, const struct collect_node *node)
 	    "%s: %s status nodes",
 	    lag.is_of_storaged ? "processor and the disk" : "link and the disk",
 	    name, found->raftfs);
-	if (lag.peer == NULL || !lag.peer->counts_as_away)
+	if (lag.peer == NULL || lag.peer->learner || !lag.peer->counts_as_away)
 		return;
 	found->away++;
 	fault->effect = "this witness counts as away: no writer is slowed for "

@@ -282,7 +282,9 @@ static struct raft_budget witness_budget(struct lag_gauge *gauge,
 	return budget;
 }
 
-/* Commits wait for a witness that is needed, so it then needs no budget. */
+/* Commits wait for a witness that is needed, so it then needs no budget. A
+ * witness that does not vote yet gets a budget too; under load it would
+ * otherwise never catch up. */
 static struct raft_budget
 find_budget(struct lag *lag, const struct raft_view *view, int64_t now_raw_ns)
 {
@@ -302,7 +304,7 @@ find_budget(struct lag *lag, const struct raft_view *view, int64_t now_raw_ns)
 
 		lag->peers[i].is_away = false;
 		voter_count += peer->voter;
-		if (peer->voter && condition & RAFT_UNFIT_WITNESS)
+		if (condition & RAFT_UNFIT_WITNESS)
 			budget = stricter(budget,
 					  witness_budget(&lag->peers[i], peer,
 							 was_heard));

@@ -51,7 +51,7 @@ struct lag_gauge {
 	uint64_t behind_bytes;
 	uint64_t bytes_per_sec; /* the consumer's rate; 0 if not measured */
 	/*
-	 * True if the node is a witness (a voter without file data) that is
+	 * True if the node is a witness (a member without file data) that is
 	 * silent or too far behind. Writers are normally slowed down so that a
 	 * witness keeps up. They are not slowed down for a witness that is
 	 * away.

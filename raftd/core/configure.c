@@ -17,12 +17,16 @@
 #include "raftd/core/internal.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
+#include "common/units.h"
 
 /* For this many election timeouts, a removed node still gets heartbeats. They
  * tell it that its removal is committed. */
 #define CONFIGURE_TELL_TIMEOUTS 4
+/* A witness may become a voter while it is this far behind the leader. */
+#define WITNESS_ROUND_NS (5 * NS_PER_SEC)
 
 /* ---- helpers for building a membership ---- */
 
@@ -275,6 +279,9 @@ static void promote(struct raft *raft, uint32_t id)
  * for answers only at intervals, so one such interval is subtracted from the
  * round's time.
  *
+ * A witness may take WITNESS_ROUND_NS instead. Under load, a witness on a slow
+ * link stays a few seconds behind even as a voter (STORAGE.md N10).
+ *
  * The learner's host must also have the file data that commands name. A voter
  * without that data is of no use when other nodes are lost.
  */
@@ -283,11 +290,13 @@ static bool has_caught_up(struct raft *raft, struct peer *peer)
 	struct catchup *c = &peer->catchup;
 	int64_t took_ns = raft->now.raw_ns - c->began_raw_ns -
 			  replicate_round_every_ns(raft);
+	int64_t allowed_ns = rtt_election_timeout_ns(raft);
 	bool ended = c->to_index != 0 && peer->progress.acked_round >= c->round &&
 		     peer->progress.match_index >= c->to_index;
 
-	if (ended && !peer->filling &&
-	    took_ns <= rtt_election_timeout_ns(raft))
+	if (peer->condition & RAFT_UNFIT_WITNESS)
+		allowed_ns = MAX(allowed_ns, WITNESS_ROUND_NS);
+	if (ended && !peer->filling && took_ns <= allowed_ns)
 		return true;
 	if (ended || c->to_index == 0)
 		*c = (struct catchup){

@@ -17,6 +17,8 @@ SIMULATED = {
 TESTED = {
     'e8-judges-bursts': (LAG, 'if (age_ns < YOUNG_NS || gauge->step_count < 2)', 'if (age_ns < 0)'),
     'n10-needed-witness': (LAG, '2 * data_count > voter_count ? budget', '2 * data_count + 1 >= voter_count ? budget'),
+    'n10-only-voters': (LAG, 'if (condition & RAFT_UNFIT_WITNESS)',
+                        'if (peer->voter && condition & RAFT_UNFIT_WITNESS)'),
     'n11-waits-for-silent': (LAG, '!was_heard || peer->snapshotting', '(was_heard && false) || peer->snapshotting'),
 }
 

@@ -331,7 +331,7 @@ MUTANTS = {
                             'raft->membership.index;', ''),
     'promoted-at-once': ('raftd/core/configure.c',
                          'if (ended && !peer->filling && took_ns <= '
-                         'rtt_election_timeout_ns(raft)) return true;',
+                         'allowed_ns) return true;',
                          'return true;'),
     'transfer-to-learner': ('raftd/core/timeout_now.c',
                             'm->from || !election_may_stand(raft)', 'm->from'),

@@ -21,7 +21,7 @@ from judge_main import JUDGES, SHARED
 from lab import MIB, RESERVE_BYTES, SESSION_END_S, BadBase, Host, Lab, Node, SickDisk
 from old_tree import METADATA_BYTES
 from processes import Command, text_of
-from timeline import Effect, Failure, Hang
+from timeline import HANG_S, Effect, Failure, Hang
 from volume import QUOTA, Run, Volume
 
 CHUNK_FILES = "*.chunk"
@@ -66,13 +66,13 @@ class Strike:
     def mark(self, volume: str | None) -> None:
         self.lab.timeline.mark(self.name, FAULTS[self.name].effect, volume)
 
-    def await_cure(self, what: str, done: Callable[[], object]) -> None:
+    def await_cure(self, what: str, done: Callable[[], object], limit_s: int = HANG_S) -> None:
         """The fault explains errors of all programs until then, but it does not excuse a hang."""
         def marked() -> object:
             self.mark(None)
             return done()
 
-        self.lab.timeline.wait(what, marked)
+        self.lab.timeline.wait(what, marked, limit_s=limit_s)
 
 
 def mark_beside_outage(strike: Strike) -> None:
@@ -370,6 +370,12 @@ def fill_leader_disk(strike: Strike) -> None:
     fill_disk(strike, of_leader=True)
 
 
+def transfer_s(lab: Lab, node: Node) -> int:
+    """The time that a witness's slow link needs for the state, and as long for the log that has grown meanwhile."""
+    mbit = lab.layout.witness_mbit
+    return 2 * METADATA_BYTES * 8 // (mbit * 10**6) if mbit and node.is_witness else 0
+
+
 def replace_node(strike: Strike) -> None:
     """Follows "Replace a disk" in BACKUPS.md. Other faults may interrupt the join, and the operator repeats it."""
     lab = strike.lab
@@ -398,7 +404,7 @@ def replace_node(strike: Strike) -> None:
                 return join.poll() == 0
 
             try:
-                strike.await_cure(f"{node.name} to join", has_joined)
+                strike.await_cure(f"{node.name} to join", has_joined, HANG_S + transfer_s(lab, node))
             except Hang as error:
                 error.args = (f"{error}, which last said: {join.output().splitlines()[-1:]}",)
                 raise

@@ -221,6 +221,28 @@ static void a_removed_leader_chooses_no_node_that_is_down(void **state)
 	assert_int_equal(cluster_view(*state, 1).transfer_to, 3);
 }
 
+/* Node 4 joins with a disk that keeps it a second behind a steady writer. */
+static bool lagging_learner_comes_to_vote(struct cluster *cluster,
+					  uint32_t condition)
+{
+	cluster_join(cluster);
+	cluster_host(cluster, 4, condition);
+	cluster_disk(cluster, 4, NS_PER_SEC);
+	cluster_configure(cluster, 1, RAFT_CHANGE_ADD, 4, 0);
+	write_for(cluster, 10000, 100);
+	return cluster_view(cluster, 1).peers[3].voter;
+}
+
+static void a_witness_may_come_to_vote_while_it_lags(void **state)
+{
+	assert_true(lagging_learner_comes_to_vote(*state, RAFT_UNFIT_WITNESS));
+}
+
+static void a_data_node_may_not_come_to_vote_while_it_lags(void **state)
+{
+	assert_false(lagging_learner_comes_to_vote(*state, 0));
+}
+
 static enum raft_transfer answer(struct cluster *cluster, uint32_t to)
 {
 	return raft_transfer_answer(
@@ -331,6 +353,8 @@ int main(void)
 		TEST(a_leader_that_stops_chooses_no_node_that_is_down),
 		TEST(a_witness_chooses_no_node_that_is_down),
 		TEST(a_removed_leader_chooses_no_node_that_is_down),
+		TEST(a_witness_may_come_to_vote_while_it_lags),
+		TEST(a_data_node_may_not_come_to_vote_while_it_lags),
 		TEST(a_transfer_waits_for_the_first_answer),
 		TEST(a_partition_is_no_disk_time),
 		TEST(a_node_that_catches_up_is_behind_and_not_slow),

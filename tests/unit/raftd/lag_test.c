@@ -239,6 +239,14 @@ static void the_budget_holds_the_lag_of_many_writers(void **state)
 	}
 }
 
+static void a_witness_that_does_not_vote_yet_has_a_budget(void **state)
+{
+	(void)state;
+	s.view.peers[SLOW].voter = false;
+	assert_seconds(use_budget(2, MIB), 0, 4);
+	assert_true(s.lag.budget.bytes_per_sec > 0);
+}
+
 static void a_hopeless_or_silent_witness_is_away(void **state)
 {
 	use_budget(1, 16 * KIB);
@@ -277,6 +285,7 @@ int main(void)
 		TEST(a_node_that_stores_nothing_is_stalled),
 		TEST(only_a_spare_witness_has_a_budget),
 		TEST(the_budget_holds_the_lag_of_many_writers),
+		TEST(a_witness_that_does_not_vote_yet_has_a_budget),
 		TEST(a_hopeless_or_silent_witness_is_away),
 		TEST(a_witness_tells_how_fast_it_applies),
 	};
