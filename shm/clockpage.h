@@ -95,9 +95,9 @@ struct clock_tsc {
 	uint64_t shift;
 };
 
-/* The relation of cluster time to UTC. For a raw reading t taken after the page
- * was read, and age = t - asof_ns below life_ms, whatever the quality of
- * cluster(t) is:
+/* The relation of cluster time to UTC. Let t be a reading of the raw clock that
+ * is taken after the page was read, and let age be t - asof_ns. While age is
+ * below life_ms, this holds, even if cluster time itself is not synchronised:
  *
  *	|cluster(t) + offset_ns - UTC(t)| <= bound_ns + growth_ppb * age / 1e9
  *

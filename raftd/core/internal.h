@@ -342,9 +342,12 @@ struct raft {
 	/* The persistent state of the Raft paper's figure 2. */
 	uint64_t term;
 	uint32_t voted_for;
-	/* The last term in which this node voted for another node, or led.
-	 * Having led need not be durable, because a leader that crashed answers
-	 * no more reads. */
+	/*
+	 * The last term in which this node voted for another node, or was the
+	 * leader. A new leader learns from it which earlier terms may still
+	 * have a lease. Only a vote is saved to disk at once, because a
+	 * leader's lease is not used after its crash.
+	 */
 	uint64_t supported_term;
 	struct log log;
 	struct raft_snapshot_meta snapshot;

@@ -31,8 +31,10 @@ struct backlog_claim {
 	uint64_t free_bytes; /* space that must stay free on the file system */
 };
 
-/* Which old segments to keep. A segment stays while members that are absent, or
- * members that are catching up, need it. */
+/*
+ * Says which old segments of the log to keep. A segment is kept as long as some
+ * member still needs it. That member may be absent, or it may be catching up.
+ */
 struct backlog_policy {
 	struct backlog_claim absent;
 	struct backlog_claim catching_up;

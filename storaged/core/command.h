@@ -628,9 +628,10 @@ enum command_op {
 	COMMAND_REVOKE = 132,
 	/*
 	 * [as INVITE; target: the log index that its proposer had applied] Make
-	 * an invitation. Unlike with INVITE, used and expired invitations do
-	 * not count for the limit; the oldest of them is erased to make room.
-	 * Errors: EXIST, FULL, BUSY.
+	 * an invitation. Unlike INVITE, this op limits only the number of open
+	 * invitations (FULL). If the table has no free record, the oldest used
+	 * or expired invitation is erased. BUSY: too many invitations were made
+	 * after `target`. Also: EXIST.
 	 */
 	COMMAND_INVITE_EVICTING = 133,
 
@@ -937,7 +938,7 @@ struct command {
 	uint8_t sha256[COMMAND_HASH_BYTES];
 	/*
 	 * WRITE, WRITE_RANGES: one SHA-256 for each COMMAND_SLICE_BYTES of
-	 * `data`. If it is not empty, it replaces `sha256`.
+	 * `data`. If the command has such hashes, `sha256` is not used.
 	 */
 	struct bytes slice_hashes;
 	/*

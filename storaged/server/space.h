@@ -70,10 +70,14 @@ uint64_t space_least_room_bytes(const struct space_deps *deps);
 /* The figures of df: the data that a writer can store now, through any node. */
 struct holders_space space_now(const struct space_deps *deps, struct kv *kv);
 
-/* Checks whether there is room now for the range of a FALLOCATE. That command
- * reserves nothing, so the check is made once before it, on a fresh state.
- * Returns DQUOT or NOSPC if room is lacking. Returns OK for other commands, and
- * after other errors. */
+/*
+ * Checks whether the range of a FALLOCATE command would fit now. The command
+ * reserves nothing, so this is the only check. Call it before the command is
+ * proposed, once this node has applied all committed entries.
+ *
+ * Returns DQUOT or NOSPC if room is lacking. Returns OK in all other cases,
+ * also for other commands, and if the check itself fails.
+ */
 RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
 				    const struct command *command);
 

@@ -94,9 +94,9 @@ struct raft_host {
 	struct factlog log; /* what the core holds in memory */
 	uint64_t commit_index;
 	/*
-	 * raftd also sends storaged entries that are not committed yet.
-	 * early_told is the index of the last such entry that it has sent
-	 * (view.early_index), and early_term is the term at that time.
+	 * raftd sends entries to storaged even before they are committed.
+	 * early_told is the index of the last such entry that raftd has sent
+	 * (view.early_index). early_term is the term at that time.
 	 */
 	uint64_t early_told, early_term;
 	int64_t deadline_raw_ns;

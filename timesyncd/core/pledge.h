@@ -48,8 +48,9 @@ struct pledge {
  * the leader polls its peers rarely. */
 struct pledge_gauge {
 	/*
-	 * The other node's raw time at its last pledge_restart(). If this value
-	 * changes, the measurement of its rate starts again.
+	 * The other node's raw time at its last pledge_restart(), as that node
+	 * has reported it. If the node reports another value, we begin to
+	 * measure its rate anew.
 	 */
 	int64_t started_raw_ns;
 	struct exchange_sample last;

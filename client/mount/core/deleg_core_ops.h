@@ -127,8 +127,8 @@ void deleg_core_leave(struct deleg_core *core);
 /*
  * Call before the cluster changes the inode in a way that the mount cannot
  * repeat in its local copy. For a directory, this ends the delegation. For a
- * file, the mount stops using its copy of the file. From then on, the callback
- * core->bypassed_raw_ns must report that the file is being changed.
+ * file, the mount stops using its copy of the file. While the change is under
+ * way, the callback core->bypassed_raw_ns must return INT64_MAX for that file.
  */
 void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 			  uint64_t ino);

@@ -123,9 +123,10 @@ enum key_kind {
 	KEY_CHANGER = 'z',
 };
 
-#define KEYS_HEAD_BYTES 9u  /* the kind's letter and one number */
-#define KEYS_MAX_BYTES	264 /* the letter, one number and a name of 255 bytes  \
-			     */
+#define KEYS_HEAD_BYTES 9u /* the kind's letter and one number */
+#define KEYS_MAX_BYTES                                                         \
+	264 /* the letter, one number and a name of 255 bytes                  \
+	     */
 
 struct key {
 	uint8_t data[KEYS_MAX_BYTES];
