@@ -1,5 +1,4 @@
-/*
- * Loads, attaches and pins the BPF probes of a node. If the kernel refuses a
+/* Loads, attaches and pins the BPF probes of a node. If the kernel refuses a
  * probe, the node runs without that probe.
  *
  * Maps and links are pinned under <bpffs>/raftfs-v1/<node>/, so that the probes
@@ -15,10 +14,8 @@
 
 struct bpf_map;
 
-/*
- * Call this before the other functions. It captures libbpf's messages, so that
- * loader_off() can log why a probe failed.
- */
+/* Call this before the other functions. It captures libbpf's messages, so that
+ * loader_off() can log why a probe failed. */
 void loader_init(void);
 
 /* Load the probes that are always on, below the node's cgroup. Pins of an
@@ -34,10 +31,8 @@ RFS_MUST_USE enum rfs_err loader_up(const struct config *config,
  * 0 or -errno. */
 int loader_pin(struct bpf_map *map, const struct pins *pins);
 
-/*
- * Logs that a probe could not be started: "probe PROBE is off: cannot DOING",
- * with errno and libbpf's reason. Returns errno as an enum rfs_err.
- */
+/* Logs that a probe could not be started: "probe PROBE is off: cannot DOING",
+ * with errno and libbpf's reason. Returns errno as an enum rfs_err. */
 enum rfs_err loader_off(const char *probe, const char *doing);
 
 #endif

@@ -9,12 +9,10 @@
 #define PATH_RTT_MAP  "path_rtt"
 #define PATH_RTT_ROWS (2 * PROBE_PEERS_MAX)
 
-/*
- * One row of the map; there is a row for each daemon and peer. The minimum
+/* One row of the map; there is a row for each daemon and peer. The minimum
  * round trip is that of the current connection, over the kernel's window
  * (net.ipv4.tcp_min_rtt_wlen, 5 minutes). A reader may see fields of two
- * different updates; each field is valid alone.
- */
+ * different updates; each field is valid alone. */
 struct path_rtt {
 	/* the peer's id in raftfs.conf; 0 if the row is unused */
 	__u32 node;
@@ -24,10 +22,8 @@ struct path_rtt {
 };
 
 _Static_assert(sizeof(struct path_rtt) == 24, "rows of a mapped array");
-/*
- * Readers map one page. The map may have fewer than PATH_RTT_ROWS rows; the
- * rest of that page then reads as zero.
- */
+/* Readers map one page. The map may have fewer than PATH_RTT_ROWS rows; the
+ * rest of that page then reads as zero. */
 _Static_assert(PATH_RTT_ROWS * sizeof(struct path_rtt) <= 4096, "one page");
 
 #endif

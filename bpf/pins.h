@@ -17,10 +17,8 @@
 
 #define PINS_BPFFS "/sys/fs/bpf"
 #define PINS_ROOT  PINS_BPFFS "/raftfs-v1"
-/*
- * The name of a symbolic link in the node's run_dir. It points to the node's
- * directory below PINS_ROOT.
- */
+/* The name of a symbolic link in the node's run_dir. It points to the node's
+ * directory below PINS_ROOT. */
 #define PINS_LINK     "probes"
 #define PINS_PATH_MAX 1024
 
@@ -37,10 +35,8 @@ const char *pins_path(const struct pins *pins, const char *name,
  * DENIED, IO. */
 RFS_MUST_USE enum rfs_err pins_make_root(void);
 
-/*
- * Makes an empty pin directory for the node that runs in `cgroup`. Also removes
- * the pins of cgroups that are gone. Errors are logged: NOTSUP, DENIED, IO.
- */
+/* Makes an empty pin directory for the node that runs in `cgroup`. Also removes
+ * the pins of cgroups that are gone. Errors are logged: NOTSUP, DENIED, IO. */
 RFS_MUST_USE enum rfs_err pins_create(const char *cgroup, const char *cluster,
 				      const char *node, struct pins *pins);
 
@@ -58,11 +54,9 @@ int pins_get(const struct pins *pins, const char *name);
  * pins_get(). Returns false with errno set on failure. */
 bool pins_describe(int fd, void *info, size_t bytes);
 
-/*
- * Returns true if the node has a tracer, the process behind `raftfs probes on`
+/* Returns true if the node has a tracer, the process behind `raftfs probes on`
  * (bpf/tracer.h). A tracer is recognized by its lock on the node's pin
- * directory.
- */
+ * directory. */
 bool pins_are_traced(const struct pins *pins);
 
 /* Remove all pins of the node in that cgroup, and its directory. */

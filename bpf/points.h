@@ -1,5 +1,4 @@
-/*
- * Keeps the BPF probe raft_phases attached to the static tracepoints (USDT) of
+/* Keeps the BPF probe raft_phases attached to the static tracepoints (USDT) of
  * the daemons raftd and storaged.
  *
  * The probe is attached to processes, not to program files. Therefore it does

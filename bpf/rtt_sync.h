@@ -1,8 +1,6 @@
-/*
- * Types that the BPF probe rtt_sync shares with its readers. Nodes exchange
+/* Types that the BPF probe rtt_sync shares with its readers. Nodes exchange
  * datagrams to synchronize their clocks. The probe measures the round trips of
- * these exchanges, from kernel to kernel.
- */
+ * these exchanges, from kernel to kernel. */
 #ifndef RAFTFS_BPF_RTT_SYNC_H
 #define RAFTFS_BPF_RTT_SYNC_H
 
@@ -10,11 +8,9 @@
 
 #define SYNC_BUCKETS 32
 
-/*
- * Constants and header of a clock synchronization datagram, on a little-endian
+/* Constants and header of a clock synchronization datagram, on a little-endian
  * machine. They repeat the layout of proto/timepacket.h;
- * tests/unit/bpf/rtt_sync_test.c compares the two.
- */
+ * tests/unit/bpf/rtt_sync_test.c compares the two. */
 #define SYNC_PACKET_BYTES   256
 #define SYNC_PACKET_BODY_AT 72
 #define SYNC_PACKET_MAGIC   0x52465354u
@@ -34,19 +30,15 @@ struct sync_packet {
 	__u64 nonce;
 };
 
-/*
- * Statistics of the clock exchanges with one peer. The rtt_ fields describe the
+/* Statistics of the clock exchanges with one peer. The rtt_ fields describe the
  * requests that this node sent. The residence_ fields describe the requests
  * that this node served: how long each stayed on this host (interrupt,
- * scheduling and daemon).
- */
+ * scheduling and daemon). */
 struct sync_stats {
 	__u64 requests;
-	/*
-	 * The number of replies whose round trip was measured. A reply is
+	/* The number of replies whose round trip was measured. A reply is
 	 * counted only when the next reply arrives, because that one says when
-	 * the peer's kernel sent the earlier one.
-	 */
+	 * the peer's kernel sent the earlier one. */
 	__u64 replies;
 	__u64 rtt_sum_ns;
 	__u64 rtt_min_ns;

@@ -8,11 +8,9 @@
 
 #define RTT_TCP_ADDRESSES_MAX 8 /* most addresses of one peer */
 
-/*
- * A map key: an address and port on which a peer listens. The loader fills that
+/* A map key: an address and port on which a peer listens. The loader fills that
  * map. Only connections that this node opens are counted, so each connection is
- * counted once in the cluster.
- */
+ * counted once in the cluster. */
 struct endpoint_key {
 	__u8 address[16]; /* IPv6, or IPv4 mapped into it */
 	__u16 port;	  /* in host byte order */

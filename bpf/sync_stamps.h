@@ -6,47 +6,33 @@
 
 #include <linux/types.h>
 
-/*
- * The probe parses at most this many protobuf fields of a message. That is
+/* The probe parses at most this many protobuf fields of a message. That is
  * enough to find all timestamps, because fields are encoded in the order of
- * their numbers.
- */
+ * their numbers. */
 #define SYNC_FIELDS	 18
 #define SYNC_FIELD_BYTES 12 /* a tag of two bytes and the longest varint */
 
-/*
- * The timestamps found in one message of the clock synchronization. A field is
- * 0 if the message does not contain it.
- */
+/* The timestamps found in one message of the clock synchronization. A field is
+ * 0 if the message does not contain it. */
 struct sync_stamps {
-	/*
-	 * The next four fields come from a reply. Their times are of the peer's
-	 * CLOCK_MONOTONIC_RAW.
-	 */
+	/* The next four fields come from a reply. Their times are of the peer's
+	 * CLOCK_MONOTONIC_RAW. */
 	/* When the peer received the request, by its kernel's timestamp if the
 	 * kernel makes timestamps. */
 	__u64 received_ns;
-	/*
-	 * When the peer's daemon finished building the reply, just before it
-	 * computed the MAC and called sendmsg(2).
-	 */
+	/* When the peer's daemon finished building the reply, just before it
+	 * computed the MAC and called sendmsg(2). */
 	__u64 sealed_ns;
 	__u64 previous_nonce;
-	/*
-	 * When the peer's kernel sent an earlier reply: the reply to the
-	 * request whose nonce is previous_nonce.
-	 */
+	/* When the peer's kernel sent an earlier reply: the reply to the
+	 * request whose nonce is previous_nonce. */
 	__u64 previous_sent_ns;
-	/*
-	 * The next two fields come from a request, and describe an earlier
-	 * exchange.
-	 */
+	/* The next two fields come from a request, and describe an earlier
+	 * exchange. */
 	__u64 last_nonce;
-	/*
-	 * For the exchange with the nonce last_nonce: the time from sending the
+	/* For the exchange with the nonce last_nonce: the time from sending the
 	 * request to receiving the reply (T4 - T1), by this host's kernel
-	 * timestamps.
-	 */
+	 * timestamps. */
 	__u64 last_elapsed_ns;
 };
 

@@ -1,7 +1,5 @@
-/*
- * Helpers with which BPF programs declare the maps of bpf/traced.h, and find or
- * create their rows.
- */
+/* Helpers with which BPF programs declare the maps of bpf/traced.h, and find or
+ * create their rows. */
 #ifndef RAFTFS_BPF_TRACED_BPF_H
 #define RAFTFS_BPF_TRACED_BPF_H
 

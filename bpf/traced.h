@@ -1,25 +1,19 @@
-/*
- * The BPF maps of the probes that run only after `raftfs probes on`. A row is
+/* The BPF maps of the probes that run only after `raftfs probes on`. A row is
  * created by its first event. Every number has a named field, so that bpftool's
- * output is readable.
- */
+ * output is readable. */
 #ifndef RAFTFS_BPF_TRACED_H
 #define RAFTFS_BPF_TRACED_H
 
 #include "bpf/probe.h"
 
 #define TRACED_ROWS_MAX 16
-/*
- * The name of an entry in the node's directory in the BPF file system. The
+/* The name of an entry in the node's directory in the BPF file system. The
  * tracer, the process behind `raftfs probes on`, exits when this entry is
- * removed.
- */
+ * removed. */
 #define TRACED_SWITCH "tracing"
 
-/*
- * The key of the maps sync_cost, raft_phases and probe_cost: the name of a
- * daemon, of a phase of a request, or of a probe.
- */
+/* The key of the maps sync_cost, raft_phases and probe_cost: the name of a
+ * daemon, of a phase of a request, or of a probe. */
 struct traced_key {
 	char name[16];
 };
@@ -36,10 +30,8 @@ struct daemon_cost {
 	__u64 received_bytes;
 };
 
-/*
- * A histogram of durations. Each field counts the samples below its limit that
- * the previous field does not count.
- */
+/* A histogram of durations. Each field counts the samples below its limit that
+ * the previous field does not count. */
 struct phase_buckets {
 	__u64 under_2us, under_5us, under_10us;
 	__u64 under_20us, under_50us, under_100us;
@@ -61,10 +53,8 @@ static inline __u64 phase_bucket_end_ns(__u32 bucket)
 	return end_ns;
 }
 
-/*
- * A row of the map raft_phases: the measured durations of one phase, such as
- * "commit".
- */
+/* A row of the map raft_phases: the measured durations of one phase, such as
+ * "commit". */
 struct phase_stats {
 	__u64 count;
 	__u64 sum_ns;
@@ -73,19 +63,15 @@ struct phase_stats {
 	struct phase_buckets histogram;
 };
 
-/*
- * A row of the map probe_cost: the overhead of one probe. User space
- * (bpf/tracer.h) writes it.
- */
+/* A row of the map probe_cost: the overhead of one probe. User space
+ * (bpf/tracer.h) writes it. */
 struct probe_cost {
 	__u64 elapsed_ns; /* time since the probes were switched on */
 	__u64 events;
 	/* Time spent in the probe's programs, as the kernel counts it. */
 	__u64 run_ns;
-	/*
-	 * Estimated time that the daemons have lost in the traps of their
-	 * static tracepoints (USDT).
-	 */
+	/* Estimated time that the daemons have lost in the traps of their
+	 * static tracepoints (USDT). */
 	__u64 trap_ns;
 	/* The number of daemons to which the probe is not attached now. */
 	__u64 missing_daemons;

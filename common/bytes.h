@@ -57,10 +57,8 @@ static inline size_t reader_left(const struct reader *r)
 	return (size_t)(r->end - r->at);
 }
 
-/*
- * Consumes `bytes` bytes, and returns a pointer to them in the input. If fewer
- * are left, it sets r->bad and returns NULL.
- */
+/* Consumes `bytes` bytes, and returns a pointer to them in the input. If fewer
+ * are left, it sets r->bad and returns NULL. */
 static inline const uint8_t *reader_take(struct reader *r, size_t bytes)
 {
 	const uint8_t *at = r->at;

@@ -1,5 +1,4 @@
-/*
- * The formats of the data and the result of CLONE, which creates many copies of
+/* The formats of the data and the result of CLONE, which creates many copies of
  * files, or hard links, in one step. The request and the log command use the
  * same formats.
  *
@@ -16,10 +15,8 @@
 #define CLONE_LIST_ITEMS_MAX	  256u
 #define CLONE_LIST_ITEM_MAX_BYTES (17u + UINT8_MAX)
 
-/*
- * In an item, the inode number CLONE_LIST_EARLIER + N stands for the inode that
- * the earlier item N of the same list has created.
- */
+/* In an item, the inode number CLONE_LIST_EARLIER + N stands for the inode that
+ * the earlier item N of the same list has created. */
 #define CLONE_LIST_EARLIER (UINT64_C(1) << 62)
 
 struct clone_list_item {
@@ -32,10 +29,8 @@ struct clone_list_result {
 	/* Items done, at least 1. The caller sends the remaining items
 	 * again. */
 	uint32_t count;
-	/*
-	 * The last inode was created without its content and its extended
-	 * attributes.
-	 */
+	/* The last inode was created without its content and its extended
+	 * attributes. */
 	bool is_last_bare;
 };
 

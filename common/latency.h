@@ -1,8 +1,6 @@
-/*
- * Computes percentiles of many durations in little memory. It uses a histogram
+/* Computes percentiles of many durations in little memory. It uses a histogram
  * in which each bucket is a quarter larger than the one before, so a result is
- * at most 25 % too high.
- */
+ * at most 25 % too high. */
 #ifndef RAFTFS_COMMON_LATENCY_H
 #define RAFTFS_COMMON_LATENCY_H
 
@@ -33,16 +31,12 @@ int64_t latency_percentile_ns(const struct latency *latency,
  * because one outlier shows nothing. Returns 0 if fewer than two were added. */
 int64_t latency_high_ns(const struct latency *latency, unsigned int permille);
 
-/*
- * Returns how many durations were shorter than limit_ns. The count is exact if
- * limit_ns is a power of two.
- */
+/* Returns how many durations were shorter than limit_ns. The count is exact if
+ * limit_ns is a power of two. */
 uint64_t latency_count_below(const struct latency *latency, uint64_t limit_ns);
 
-/*
- * Removes the samples of `earlier`, an older copy of this histogram, so that
- * only those added since remain. latency->window must be 0.
- */
+/* Removes the samples of `earlier`, an older copy of this histogram, so that
+ * only those added since remain. latency->window must be 0. */
 void latency_subtract(struct latency *latency, const struct latency *earlier);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Doubly linked lists: the DL_ macros of utlist, and three that it lacks.
+/* Doubly linked lists: the DL_ macros of utlist, and three that it lacks.
  *
  * An item has the members `prev` and `next`. A list is a pointer to its first
  * item, and NULL is the empty list. `next` of the last item is NULL, but `prev`

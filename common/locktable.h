@@ -1,5 +1,4 @@
-/*
- * A table of the advisory locks of one file: flock(2) locks, fcntl(2) ranges,
+/* A table of the advisory locks of one file: flock(2) locks, fcntl(2) ranges,
  * and waiting requests.
  *
  * A lock's owner is a process or an open file description. Two locks conflict
@@ -27,10 +26,8 @@
 #include "common/err.h"
 
 #define LOCKTABLE_LOCKS_MAX 2048u
-/*
- * As lock.last: the lock extends to the end of the file, however large it
- * grows.
- */
+/* As lock.last: the lock extends to the end of the file, however large it
+ * grows. */
 #define LOCKTABLE_END UINT64_MAX
 
 enum lock_kind {
@@ -40,10 +37,8 @@ enum lock_kind {
 
 struct lock {
 	uint64_t session; /* the client's session; 0 in a table of one client */
-	/*
-	 * The process or open file description that has the lock; unique within
-	 * the session.
-	 */
+	/* The process or open file description that has the lock; unique within
+	 * the session. */
 	uint64_t owner;
 	uint64_t first; /* first byte */
 	uint64_t last;	/* last byte, included */
@@ -55,20 +50,16 @@ struct lock {
 };
 
 struct locktable {
-	/*
-	 * Granted locks and waiting requests. The only order is that the
-	 * requests appear with ascending tickets.
-	 */
+	/* Granted locks and waiting requests. The only order is that the
+	 * requests appear with ascending tickets. */
 	struct lock *locks;
 	size_t count;
 	size_t capacity;
-	/*
-	 * If true, the table uses the rules of log formats before 14, so that
+	/* If true, the table uses the rules of log formats before 14, so that
 	 * replaying such entries gives the same results. Under these rules, a
 	 * request also waits for earlier waiting requests, except for those
 	 * that wait for a lock of its own owner. Each release also needs a free
-	 * slot in the table.
-	 */
+	 * slot in the table. */
 	bool old_rules;
 };
 
@@ -96,11 +87,9 @@ RFS_MUST_USE enum rfs_err locktable_take(struct locktable *table,
 RFS_MUST_USE enum rfs_err
 locktable_wait(struct locktable *table, const struct lock *wanted, bool *waits);
 
-/*
- * Releases the locks that released->owner has of that kind in the range from
+/* Releases the locks that released->owner has of that kind in the range from
  * `first` to `last`. Splitting a lock takes another slot, so it can fail with
- * NO_LOCKS or NOMEM.
- */
+ * NO_LOCKS or NOMEM. */
 RFS_MUST_USE enum rfs_err locktable_release(struct locktable *table,
 					    const struct lock *released);
 
@@ -133,10 +122,8 @@ bool locktable_is_deadlock(const struct locktable *table,
 			   const struct lock *wanted, locktable_find_wait *find,
 			   void *ctx);
 
-/*
- * locktable_write() encodes the table, with this many bytes for each lock,
- * little-endian.
- */
+/* locktable_write() encodes the table, with this many bytes for each lock,
+ * little-endian. */
 #define LOCKTABLE_LOCK_BYTES 46u
 void locktable_write(struct writer *w, const struct locktable *table);
 /* Reads locks until the reader's end. Errors: CORRUPT, NO_LOCKS, NOMEM. The

@@ -1,8 +1,6 @@
-/*
- * Identifies one entry of the Raft log, even among logs that have diverged. Two
+/* Identifies one entry of the Raft log, even among logs that have diverged. Two
  * such logs can have entries with the same index and even the same term, but
- * the entries' timestamps differ.
- */
+ * the entries' timestamps differ. */
 #ifndef RAFTFS_COMMON_LOG_POINT_H
 #define RAFTFS_COMMON_LOG_POINT_H
 

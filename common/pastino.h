@@ -24,11 +24,9 @@
 #define PASTINO_SNAPSHOTS (PASTINO_BIT | 2) /* /.raftfs/snapshots */
 #define PASTINO_AT	  (PASTINO_BIT | 3) /* /.raftfs/at */
 
-/*
- * /.raftfs/at has a symbolic link from each time to the earlier tree of that
+/* /.raftfs/at has a symbolic link from each time to the earlier tree of that
  * time. The inode number of such a link has this value in the bits that
- * normally hold the inode's own number.
- */
+ * normally hold the inode's own number. */
 #define PASTINO_LINK 0u
 
 static inline bool pastino_is(uint64_t ino)
@@ -51,8 +49,7 @@ static inline uint64_t pastino_tag(uint64_t ino)
 	return ino >> PASTINO_TAG_SHIFT & PASTINO_TAG_MAX;
 }
 
-/*
- * Returns the number that an inode of an earlier tree, such as a snapshot, has
+/* Returns the number that an inode of an earlier tree, such as a snapshot, has
  * without that tree's tag. A number of the present tree is returned unchanged.
  */
 static inline uint64_t pastino_own(uint64_t ino)

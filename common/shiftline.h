@@ -20,15 +20,12 @@
 #include "common/bytes.h"
 #include "common/units.h"
 
-/*
- * The next three constants are part of the log's format, and must not change.
+/* The next three constants are part of the log's format, and must not change.
  */
 #define SHIFTLINE_LEAD_NS (128 * NS_PER_SEC)
-/*
- * The shift is cluster time minus a log entry's timestamp. Its rate of change
+/* The shift is cluster time minus a log entry's timestamp. Its rate of change
  * stays within this distance of a fixed middle value. Only an abrupt correction
- * (a step) moves that middle value.
- */
+ * (a step) moves that middle value. */
 #define SHIFTLINE_RATE_MAX_PPB 500000
 #define SHIFTLINE_STEEPEST_PPB 250000000
 
@@ -36,15 +33,12 @@
 #define SHIFTLINE_BYTES		  52u
 #define SHIFTLINE_GUARANTEE_BYTES (16u + SHIFTLINE_BYTES)
 
-/*
- * The shift (cluster time minus log stamp) as a piecewise linear function of
- * the stamp. In a zeroed struct the shift is always 0.
- */
+/* The shift (cluster time minus log stamp) as a piecewise linear function of
+ * the stamp. In a zeroed struct the shift is always 0. */
 struct shiftline {
 	/* Counts the changes of the line; 0 before the first. */
 	uint32_t serial;
-	/*
-	 * Counts the "steps". A step is a change of the function that
+	/* Counts the "steps". A step is a change of the function that
 	 * contradicts what was guaranteed before, such as a jump of the shift.
 	 */
 	uint32_t steps;
@@ -54,24 +48,19 @@ struct shiftline {
 	int32_t rate_ppb[SHIFTLINE_BENDS + 1];
 };
 
-/*
- * A guarantee about future cluster time. `line` converts the timestamps of log
+/* A guarantee about future cluster time. `line` converts the timestamps of log
  * entries to cluster time. No later log entry can change that conversion for
- * timestamps up to until_ts_ns.
- */
+ * timestamps up to until_ts_ns. */
 struct shiftline_guarantee {
-	/*
-	 * The epoch to which the stamps belong: a period in which one node's
-	 * clock defines them. 0 if nothing is guaranteed.
-	 */
+	/* The epoch to which the stamps belong: a period in which one node's
+	 * clock defines them. 0 if nothing is guaranteed. */
 	uint64_t epoch;
 	/* The line is fixed up to this stamp; INT64_MAX for the whole epoch. */
 	int64_t until_ts_ns;
 	struct shiftline line;
 };
 
-/*
- * A mark that records that the administrator has set the date.
+/* A mark that records that the administrator has set the date.
  *
  * struct shiftline, a piecewise linear function, has no field for this mark.
  * The mark is stored as an extra segment of zero length. That segment's rate
@@ -81,10 +70,8 @@ struct shiftline_guarantee {
  */
 enum shiftline_word {
 	SHIFTLINE_WORD_NONE = 0,
-	/*
-	 * The date was set by `raftfs clock set`, or on a majority of the
-	 * hosts. The next correction of the line removes this mark.
-	 */
+	/* The date was set by `raftfs clock set`, or on a majority of the
+	 * hosts. The next correction of the line removes this mark. */
 	SHIFTLINE_WORD_SET = 1,
 	/* Like SET, but the hosts' clocks do not show that date yet. */
 	SHIFTLINE_WORD_HELD = 2,
@@ -92,17 +79,13 @@ enum shiftline_word {
 
 enum shiftline_word shiftline_word(const struct shiftline *line);
 
-/*
- * Returns the rate for the zero-length segment that encodes `word`, in a line
- * whose last rate is last_ppb.
- */
+/* Returns the rate for the zero-length segment that encodes `word`, in a line
+ * whose last rate is last_ppb. */
 int32_t shiftline_mark_ppb(int32_t last_ppb, enum shiftline_word word);
 
-/*
- * These two return the shift (cluster time minus log stamp), and its rate of
+/* These two return the shift (cluster time minus log stamp), and its rate of
  * change, at the log stamp ts_ns. Before origin_ts_ns, they return the values
- * at the origin.
- */
+ * at the origin. */
 int64_t shiftline_at(const struct shiftline *line, int64_t ts_ns);
 int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns);
 
@@ -111,11 +94,9 @@ static inline bool shiftline_is_rate(int64_t ppb)
 	return ppb >= -SHIFTLINE_STEEPEST_PPB && ppb <= SHIFTLINE_STEEPEST_PPB;
 }
 
-/*
- * Rates are divided into bands that are 1000 ppm wide. Returns the middle of
+/* Rates are divided into bands that are 1000 ppm wide. Returns the middle of
  * the band that contains `ppb`: the nearest multiple of 1000 ppm, in a tie the
- * one nearer to 0. Releases before 0.12.0 know only band 0.
- */
+ * one nearer to 0. Releases before 0.12.0 know only band 0. */
 static inline int64_t shiftline_band_ppb(int64_t ppb)
 {
 	const int64_t half = SHIFTLINE_RATE_MAX_PPB;
@@ -130,11 +111,9 @@ bool shiftline_read(struct reader *r, struct shiftline *line);
 
 void shiftline_guarantee_encode(const struct shiftline_guarantee *guarantee,
 				uint8_t image[SHIFTLINE_GUARANTEE_BYTES]);
-/*
- * Returns false if `image` is not a valid encoding of a struct
+/* Returns false if `image` is not a valid encoding of a struct
  * shiftline_guarantee. Extra bytes at its end are allowed, so that later
- * releases can add fields.
- */
+ * releases can add fields. */
 bool shiftline_guarantee_decode(struct bytes image,
 				struct shiftline_guarantee *guarantee);
 

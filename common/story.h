@@ -1,5 +1,4 @@
-/*
- * A text trace of the decisions of a core, the part of a daemon that does no
+/* A text trace of the decisions of a core, the part of a daemon that does no
  * I/O.
  *
  * The core calls story() with a finished sentence. The program that runs the

@@ -1,5 +1,4 @@
-/*
- * A hash table: functions that wrap the macros of uthash.
+/* A hash table: functions that wrap the macros of uthash.
  *
  * An item embeds its key and a `struct table_link`, always at the same offset.
  * The table borrows both, so they must not move or change while the item is in
@@ -67,10 +66,8 @@ void *table_next(const struct table *table, const void *item);
 /* Removes the oldest item and returns it, or NULL if the table is empty. */
 void *table_shift(struct table *table);
 
-/*
- * Loops over all items, the oldest first. The loop body may remove and free
- * `item`, but no other item.
- */
+/* Loops over all items, the oldest first. The loop body may remove and free
+ * `item`, but no other item. */
 #define table_for_each(table, item)                                            \
 	for (void *after_##item = table_first(table);                          \
 	     ((item) = after_##item) != NULL &&                                \

@@ -1,5 +1,4 @@
-/*
- * Hash functions for inode numbers, and for names in directories.
+/* Hash functions for inode numbers, and for names in directories.
  *
  * storaged records in shared memory, under these hashes, which inodes and names
  * have changed. The mounts on the same node look there to validate their caches

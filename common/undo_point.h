@@ -1,5 +1,4 @@
-/*
- * Names and limits of undo points. An undo point is the state of the file tree
+/* Names and limits of undo points. An undo point is the state of the file tree
  * just before a snapshot is restored. It is kept for a while, so that the
  * restore can be undone (STORAGE.md).
  *
@@ -19,11 +18,9 @@
 #define UNDO_POINT_PREFIX     ".undo-"
 #define UNDO_POINT_NAME_BYTES 48
 
-/*
- * The lifetime of an undo point. This limit and the next two are needed because
+/* The lifetime of an undo point. This limit and the next two are needed because
  * an undo point's data counts for no quota. They apply to all owners except
- * root.
- */
+ * root. */
 #define UNDO_POINT_LIFE_NS (3600 * NS_PER_SEC)
 /* An undo point that is older than this cannot be prolonged. */
 #define UNDO_POINT_AGE_MAX_NS (24 * UNDO_POINT_LIFE_NS)
@@ -35,10 +32,8 @@ static inline bool undo_point_is_name(const char *name)
 	       memcmp(name, UNDO_POINT_PREFIX, strlen(UNDO_POINT_PREFIX)) == 0;
 }
 
-/*
- * Writes the name of an undo point, ".undo-OWNER-INDEX". Returns the length of
- * the prefix that all names of this owner share.
- */
+/* Writes the name of an undo point, ".undo-OWNER-INDEX". Returns the length of
+ * the prefix that all names of this owner share. */
 size_t undo_point_name(uint64_t owner, uint64_t index,
 		       char name[UNDO_POINT_NAME_BYTES]);
 

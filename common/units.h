@@ -1,5 +1,4 @@
-/*
- * Constants for units of time and size, conversions from and to text, and
+/* Constants for units of time and size, conversions from and to text, and
  * saturating arithmetic.
  *
  * Within the programs, a time is int64_t nanoseconds and a size is uint64_t
@@ -35,10 +34,8 @@ static inline int64_t units_scale_ppb(int64_t a_ns, int64_t ppb)
 	return (int64_t)((__int128)a_ns * ppb / PPB);
 }
 
-/*
- * Returns a_ns + b_ns, clamped to the range of int64_t. So an age or a limit
- * that overflows means "for ever".
- */
+/* Returns a_ns + b_ns, clamped to the range of int64_t. So an age or a limit
+ * that overflows means "for ever". */
 static inline int64_t units_add_sat(int64_t a_ns, int64_t b_ns)
 {
 	int64_t sum;
@@ -75,30 +72,22 @@ static inline struct timespec units_to_timespec(int64_t ns)
 				 ns % NS_PER_SEC + (borrows ? NS_PER_SEC : 0)};
 }
 
-/*
- * Parses a duration such as "250ms", "1.5s", "2min", "1h" or "60" (seconds)
+/* Parses a duration such as "250ms", "1.5s", "2min", "1h" or "60" (seconds)
  * into nanoseconds. Returns INVALID for a missing or negative number or an
- * unknown unit, and RANGE above 100 years.
- */
+ * unknown unit, and RANGE above 100 years. */
 RFS_MUST_USE enum rfs_err units_parse_duration(const char *text, int64_t *ns);
 
-/*
- * Parses a size such as "4MiB", "64KiB", "10GB" or "512" (bytes) into bytes.
+/* Parses a size such as "4MiB", "64KiB", "10GB" or "512" (bytes) into bytes.
  * Returns INVALID for a missing or negative number or an unknown unit, and
- * RANGE if the size is too large.
- */
+ * RANGE if the size is too large. */
 RFS_MUST_USE enum rfs_err units_parse_size(const char *text, uint64_t *bytes);
 
-/*
- * Writes a duration such as "+12.3 us", "1.50 ms" or "3.2 s" into buf, and
- * returns buf. `size` must be at least 24.
- */
+/* Writes a duration such as "+12.3 us", "1.50 ms" or "3.2 s" into buf, and
+ * returns buf. `size` must be at least 24. */
 const char *units_format_duration(int64_t ns, char *buf, size_t size);
 
-/*
- * Writes a size such as "1.5 MiB" into buf, and returns buf. `size` must be at
- * least 24.
- */
+/* Writes a size such as "1.5 MiB" into buf, and returns buf. `size` must be at
+ * least 24. */
 const char *units_format_size(uint64_t bytes, char *buf, size_t size);
 
 #endif

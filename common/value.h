@@ -1,5 +1,4 @@
-/*
- * Parsers for the values of options, shared by all programs. They check limits,
+/* Parsers for the values of options, shared by all programs. They check limits,
  * and provide the text for an error message. The section VALUES of raftfs(7)
  * describes the syntax.
  *
@@ -33,11 +32,9 @@
 RFS_MUST_USE enum rfs_err value_parse_digits(const char *text, int base,
 					     uint64_t *number);
 
-/*
- * These four parsers return false for a malformed text or a value outside the
+/* These four parsers return false for a malformed text or a value outside the
  * limits, which are inclusive. value_expected() then describes the valid
- * values. Blanks and a plus sign may precede a number or a file mode.
- */
+ * values. Blanks and a plus sign may precede a number or a file mode. */
 bool value_duration(const char *text, int64_t min_ns, int64_t max_ns,
 		    int64_t *ns);
 bool value_size(const char *text, uint64_t min_bytes, uint64_t max_bytes,
@@ -46,33 +43,25 @@ bool value_number(const char *text, uint64_t min, uint64_t max,
 		  uint64_t *number);
 bool value_mode(const char *text, uint32_t *mode);
 
-/*
- * Returns what the parser expected when it last refused a value in this thread,
+/* Returns what the parser expected when it last refused a value in this thread,
  * such as "a whole number from 1 to 9". The text is empty before the first
- * refusal.
- */
+ * refusal. */
 const char *value_expected(void);
 
-/*
- * Sets the text that value_expected() returns, for parsers outside this file.
- * Always returns false.
- */
+/* Sets the text that value_expected() returns, for parsers outside this file.
+ * Always returns false. */
 bool value_refuse(const char *format, ...)
 	__attribute__((format(printf, 1, 2)));
 
-/*
- * These two write a value into `text` without rounding, such as "90s" or
- * "64MiB". They return `text`.
- */
+/* These two write a value into `text` without rounding, such as "90s" or
+ * "64MiB". They return `text`. */
 const char *value_format_duration(int64_t ns, char text[VALUE_TEXT_BYTES]);
 const char *value_format_size(uint64_t bytes, char text[VALUE_TEXT_BYTES]);
 
-/*
- * Normalizes the path of a directory in the cluster's file tree. In the result,
+/* Normalizes the path of a directory in the cluster's file tree. In the result,
  * exactly one slash precedes each name, and "." is dropped. The root is "".
  * Returns false, and leaves `path` undefined, if the path has a "..", or is not
- * shorter than `bytes` - 1.
- */
+ * shorter than `bytes` - 1. */
 bool value_path(const char *text, char *path, size_t bytes);
 
 #endif

@@ -1,9 +1,7 @@
-/*
- * What ended a past version of a file. The value describes what the next
+/* What ended a past version of a file. The value describes what the next
  * retained state of the file tree has at the same path. That state is a
  * snapshot, or a step of the history that the cluster keeps. The numbers are
- * sent to clients.
- */
+ * sent to clients. */
 #ifndef RAFTFS_COMMON_VERSION_FATE_H
 #define RAFTFS_COMMON_VERSION_FATE_H
 

@@ -1,8 +1,6 @@
-/*
- * The file names in a pool: the directory in which the CSI or Docker driver
+/* The file names in a pool: the directory in which the CSI or Docker driver
  * keeps its volumes (SERVICES.md). The drivers create these names. storaged and
- * the restore code recognise volumes by them.
- */
+ * the restore code recognise volumes by them. */
 #ifndef RAFTFS_COMMON_VOLUME_LAYOUT_H
 #define RAFTFS_COMMON_VOLUME_LAYOUT_H
 
@@ -20,8 +18,7 @@
 #define POOL_CLAIMS "claims"
 #define POOL_DATA   "data"
 
-/*
- * A volume has one extended attribute with this prefix for each of its mounts.
+/* A volume has one extended attribute with this prefix for each of its mounts.
  */
 #define POOL_MOUNT_PREFIX "trusted.volume.mount."
 

@@ -1,7 +1,5 @@
-/*
- * Computes from a node's status how full its disk is, and when the disk will be
- * full. The functions do no I/O.
- */
+/* Computes from a node's status how full its disk is, and when the disk will be
+ * full. The functions do no I/O. */
 #ifndef RAFTFS_HEALTH_CAPACITY_H
 #define RAFTFS_HEALTH_CAPACITY_H
 
@@ -9,21 +7,17 @@
 
 #define CAPACITY_OUTLOOK_BYTES 96
 
-/*
- * Returns the used share of the disk in percent. The space that the node must
- * keep free (its reserve) counts as used, so writes fail at 100.
- */
+/* Returns the used share of the disk in percent. The space that the node must
+ * keep free (its reserve) counts as used, so writes fail at 100. */
 double capacity_percent(const DistributedFs__DiskSupply *supply);
 
 /* Returns the free bytes on the node's disk that has the smallest free
  * share. */
 uint64_t capacity_fullest_bytes(const DistributedFs__StorageStatus *storage);
 
-/*
- * Returns the bytes of file data that the node can still store. If the node has
+/* Returns the bytes of file data that the node can still store. If the node has
  * a separate directory for file data (chunk_dir), this is the room on that
- * directory's disk.
- */
+ * directory's disk. */
 uint64_t capacity_available_bytes(const DistributedFs__StorageStatus *storage);
 
 /* Returns true if the node uses a chunk_dir that is on another file system than
@@ -38,11 +32,9 @@ struct capacity_need {
 	uint64_t room_bytes, needed_bytes;
 };
 
-/*
- * Returns true if the node with the status `storage` has room for the file data
+/* Returns true if the node with the status `storage` has room for the file data
  * that it lacks. `whole` is the status of a node that has all data. If the
- * result is false, *need describes the disk that is too small.
- */
+ * result is false, *need describes the disk that is too small. */
 bool capacity_takes_all(const DistributedFs__StorageStatus *storage,
 			const DistributedFs__StorageStatus *whole,
 			struct capacity_need *need);

@@ -1,8 +1,6 @@
-/*
- * Computes how long nodes need to catch up with the Raft log, from the
+/* Computes how long nodes need to catch up with the Raft log, from the
  * estimates that raftd reports (raftd/lag.h). `raftfs status` and the metrics
- * both use it. The functions do no I/O.
- */
+ * both use it. The functions do no I/O. */
 #ifndef RAFTFS_HEALTH_CATCH_UP_H
 #define RAFTFS_HEALTH_CATCH_UP_H
 
@@ -11,10 +9,8 @@
 struct catch_up {
 	int64_t ns;
 	int64_t stalled_ns; /* for how long the node has made no progress */
-	/*
-	 * True if storaged needs longer to apply the log entries than raftd
-	 * needs to receive them.
-	 */
+	/* True if storaged needs longer to apply the log entries than raftd
+	 * needs to receive them. */
 	bool is_of_storaged;
 	/* The leader's view of the node; NULL if the leader does not list
 	 * it. */

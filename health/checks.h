@@ -1,8 +1,6 @@
-/*
- * The health checks that health.c runs on the status of each node. A check adds
+/* The health checks that health.c runs on the status of each node. A check adds
  * the faults that it finds to `found`, each with the command that repairs it.
- * The checks do no I/O.
- */
+ * The checks do no I/O. */
 #ifndef RAFTFS_HEALTH_CHECKS_H
 #define RAFTFS_HEALTH_CHECKS_H
 
@@ -18,12 +16,10 @@ checks_of_node checks_supervisor, checks_daemons, checks_services,
 /* checks_links.c: the connections from this node to the others. */
 checks_of_node checks_peers, checks_links, checks_link_flaws, checks_time_links;
 
-/*
- * checks_clones.c: cloned machines, which claim to be an existing node.
+/* checks_clones.c: cloned machines, which claim to be an existing node.
  * checks_own_clone() returns true if only one node was asked for its status,
  * and that node is a clone. The function has then filled in the whole result of
- * the health check.
- */
+ * the health check. */
 checks_of_node checks_clones;
 bool checks_own_clone(struct findings *found);
 
@@ -36,10 +32,8 @@ bool checks_too_few_chunk_disks(const struct findings *found);
 void checks_advise_lost_log(const struct findings *found,
 			    struct verdict_fault *fault, const char *name);
 
-/*
- * checks_progress.c: whether the node applies log entries and answers reads,
- * and whether it has gone back to an older state.
- */
+/* checks_progress.c: whether the node applies log entries and answers reads,
+ * and whether it has gone back to an older state. */
 checks_of_node checks_progress, checks_going_back;
 
 /* checks_agreement.c: whether the node's state equals that of the others. */
@@ -50,10 +44,8 @@ checks_of_node checks_scrub;
 void checks_lost_data(struct findings *found);
 void checks_excuses(struct findings *found);
 
-/*
- * checks_objects.c: one node's access to the object store, and the state of the
- * object store for the whole cluster.
- */
+/* checks_objects.c: one node's access to the object store, and the state of the
+ * object store for the whole cluster. */
 checks_of_node checks_store_access;
 void checks_store(struct findings *found);
 
@@ -63,10 +55,8 @@ checks_of_node checks_mounts;
 /* checks_schedules.c: scheduled backups and snapshots. */
 void checks_schedules(struct findings *found);
 
-/*
- * checks_time.c: the cluster's clock, which also gives files their times, and
- * the clocks of the hosts.
- */
+/* checks_time.c: the cluster's clock, which also gives files their times, and
+ * the clocks of the hosts. */
 checks_of_node checks_drift, checks_clock_quality, checks_file_time;
 checks_of_node checks_host_clock, checks_clock_devices;
 

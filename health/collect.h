@@ -35,26 +35,20 @@ struct collect_node {
 	/* CLOSED if no supervisor listens; TIMEDOUT if it did not answer. */
 	enum rfs_err supervisor_err;
 	bool is_silent; /* a daemon that listens has not answered in time */
-	/*
-	 * True if the Raft log is missing, so the supervisor would refuse to
-	 * start.
-	 */
+	/* True if the Raft log is missing, so the supervisor would refuse to
+	 * start. */
 	bool lacks_log;
 	int64_t timesync_wall_ns; /* wall clock when timesyncd answered */
 
-	/*
-	 * True if this node was not asked directly: collect_cluster() got its
+	/* True if this node was not asked directly: collect_cluster() got its
 	 * status from the only node that was asked. In that case `timesync` has
 	 * only the clock's quality and error bound. `raft` may have only the
 	 * few fields that raftd publishes in shared memory (its from_page is
-	 * then set).
-	 */
+	 * then set). */
 	bool reported;
-	/*
-	 * If `reported` is set, another node has asked this node's raftd and
+	/* If `reported` is set, another node has asked this node's raftd and
 	 * storaged for their status. These fields say how those two questions
-	 * ended (NodeReport.err).
-	 */
+	 * ended (NodeReport.err). */
 	enum rfs_err raft_err;
 	enum rfs_err storage_err;
 };
@@ -66,27 +60,21 @@ struct collect_nodes {
 	struct config_node members[CONFIG_NODES_MAX];
 	int64_t wall_ns; /* this host's wall clock when the nodes were asked */
 	bool detailed;	 /* ask for clients and processes too */
-	/*
-	 * Asks the daemons how much load their clients cause. It is sent with
-	 * the status requests if `detailed` is set. May be NULL.
-	 */
+	/* Asks the daemons how much load their clients cause. It is sent with
+	 * the status requests if `detailed` is set. May be NULL. */
 	DistributedFs__LoadQuestion *load;
 };
 
-/*
- * These two add a node to the list of nodes to ask. The first takes the node's
+/* These two add a node to the list of nodes to ask. The first takes the node's
  * run directory, the second the node's configuration. `nodes` must have room.
- * `name` is "" if it is not known.
- */
+ * `name` is "" if it is not known. */
 void collect_add_node(struct collect_nodes *nodes, const char *name,
 		      const char *run_dir);
 void collect_add_config(struct collect_nodes *nodes,
 			const struct config *config);
 
-/*
- * Asks all four daemons of every listed node for their status, in parallel.
- * Returns false if no daemon answered.
- */
+/* Asks all four daemons of every listed node for their status, in parallel.
+ * Returns false if no daemon answered. */
 bool collect_all(struct collect_nodes *nodes);
 /* Like collect_all(). If there is only one node to ask, its reports about the
  * other nodes are added as further nodes. Nodes whose version reports nothing
@@ -99,14 +87,12 @@ enum collect_need {
 	COLLECT_STORAGED = 4,
 };
 
-/*
- * collect_all() and collect_cluster() wait less than two seconds, because
+/* collect_all() and collect_cluster() wait less than two seconds, because
  * `raftfs status` must be able to report a daemon that hangs. The next two
  * variants are for a command that cannot act without the answers. They ask
  * again, for at most limit_ns, until all daemons in `needs` (bits of enum
  * collect_need) have answered on one node. They do not wait for a daemon that
- * nothing is going to start.
- */
+ * nothing is going to start. */
 bool collect_all_within(struct collect_nodes *nodes, unsigned int needs,
 			int64_t limit_ns);
 bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
@@ -117,23 +103,19 @@ bool collect_cluster_within(struct collect_nodes *nodes, unsigned int needs,
 bool collect_is_coming(const char *run_dir, const char *daemon,
 		       int64_t limit_ns);
 
-/*
- * Counts a raftd whose status came too late as working, if another raftd still
+/* Counts a raftd whose status came too late as working, if another raftd still
  * hears from it. A status question or its answer may be late on a congested or
  * slow network link, such as that of a witness node. collect_cluster() calls
- * this.
- */
+ * this. */
 void collect_allow_for_thin_links(struct collect_nodes *nodes);
 /* Returns true if only the first node was asked directly. */
 bool collect_is_alone(const struct collect_nodes *nodes);
 /* Returns NULL if no node has this name. */
 const struct collect_node *collect_named(const struct collect_nodes *nodes,
 					 const char *name);
-/*
- * Returns true if the node's daemon is ready, and no question to that daemon
+/* Returns true if the node's daemon is ready, and no question to that daemon
  * has timed out. Use it only for a node whose status was passed on by another
- * node (node->reported).
- */
+ * node (node->reported). */
 bool collect_works(const struct collect_node *node, const char *daemon);
 void collect_nodes_free(struct collect_nodes *nodes);
 

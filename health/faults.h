@@ -87,10 +87,8 @@ enum fault_code {
 struct fault_kind {
 	const char *name; /* for example "DISK_FULL" */
 	enum fault_severity severity;
-	/*
-	 * The default text that tells the user what the fault causes. A check
-	 * may replace it by a more exact text.
-	 */
+	/* The default text that tells the user what the fault causes. A check
+	 * may replace it by a more exact text. */
 	const char *effect;
 };
 

@@ -1,5 +1,4 @@
-/*
- * The state that the health checks share: the answers of the daemons, the
+/* The state that the health checks share: the answers of the daemons, the
  * number of live voters, and the faults found so far. The functions do no I/O.
  */
 #ifndef RAFTFS_HEALTH_FINDINGS_H
@@ -12,18 +11,14 @@
 struct findings {
 	const struct collect_nodes *nodes;
 	const char *target;
-	/*
-	 * The start of each command that is suggested to the user, for example
-	 * "raftfs -d run".
-	 */
+	/* The start of each command that is suggested to the user, for example
+	 * "raftfs -d run". */
 	char raftfs[CONFIG_PATH_MAX + 16];
 	struct verdict *verdict;
 	uint32_t size;	/* the number of voters in the cluster */
 	uint32_t alive; /* voters that are known to take part in consensus */
-	/*
-	 * How many voters in `alive` are witnesses (nodes that normally keep no
-	 * file data) that lag too far behind.
-	 */
+	/* How many voters in `alive` are witnesses (nodes that normally keep no
+	 * file data) that lag too far behind. */
 	uint32_t away;
 	/* The status with the newest list of members, or NULL. */
 	const DistributedFs__RaftStatus *newest;
@@ -45,25 +40,19 @@ struct verdict_fault *findings_add(struct findings *found, enum fault_code code,
 void findings_name_files(struct verdict_fault *fault, char *const *paths,
 			 size_t path_count, uint64_t file_count);
 
-/*
- * Returns true if the node is a member of the cluster, and false if it was
- * removed or is not added yet.
- */
+/* Returns true if the node is a member of the cluster, and false if it was
+ * removed or is not added yet. */
 bool findings_is_member(const struct findings *found, const char *node);
 
 bool findings_is_witness(const struct findings *found, const char *node);
 
-/*
- * Returns true if the node is a witness (a voter that normally keeps no file
+/* Returns true if the node is a witness (a voter that normally keeps no file
  * data), and no write needs its answer at present. The link and the disk of
- * such a witness may be slow.
- */
+ * such a witness may be slow. */
 bool findings_is_standby(const struct findings *found, const char *node);
 
-/*
- * Returns true if the node's disk has no Raft log. Either the node waits for
- * the other nodes to found a new cluster, or it has lost its log.
- */
+/* Returns true if the node's disk has no Raft log. Either the node waits for
+ * the other nodes to found a new cluster, or it has lost its log. */
 bool findings_has_no_log(const DistributedFs__RaftStatus *raft);
 
 /* Format into an array; a text that is too long is cut. */

@@ -9,26 +9,20 @@
 #include "health/collect.h"
 #include "health/verdict.h"
 
-/*
- * Finds the faults in the daemons' answers, and fills *verdict. `target` holds
+/* Finds the faults in the daemons' answers, and fills *verdict. `target` holds
  * the options with which the user named the cluster, such as "-d run", or ""
  * for the default. It is inserted into the commands that the verdict advises.
  * If no daemon has answered, the verdict says why, and has the exit code
- * CLI_UNREACHABLE.
- */
+ * CLI_UNREACHABLE. */
 void health_check(const struct collect_nodes *nodes, const char *target,
 		  struct verdict *verdict);
 
-/*
- * Fills *verdict for a host on which the configuration file `path` does not
- * exist.
- */
+/* Fills *verdict for a host on which the configuration file `path` does not
+ * exist. */
 void health_check_bare_host(const char *path, struct verdict *verdict);
 
-/*
- * Adds a fault for a mount of this host whose calls fail because changes were
- * lost. It is used on a remote client, a host that is not a node.
- */
+/* Adds a fault for a mount of this host whose calls fail because changes were
+ * lost. It is used on a remote client, a host that is not a node. */
 void health_add_own_mount(struct verdict *verdict,
 			  const DistributedFs__StoppedFiles *mount);
 

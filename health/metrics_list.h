@@ -5,10 +5,8 @@
 
 #include <stddef.h>
 
-/*
- * The part of a daemon's status from which a metric is read. Every series has
- * the label node="NAME". Some sources add more labels, as noted below.
- */
+/* The part of a daemon's status from which a metric is read. Every series has
+ * the label node="NAME". Some sources add more labels, as noted below. */
 enum metrics_source {
 	METRICS_SUPERVISOR,
 	METRICS_CHILD, /* adds the label daemon= */
@@ -32,12 +30,10 @@ enum metrics_source {
 	METRICS_STORAGE_LINK, /* adds peer= */
 };
 
-/*
- * Describes one series. A field in nanoseconds (_ns) is shown in seconds, a
+/* Describes one series. A field in nanoseconds (_ns) is shown in seconds, a
  * field in parts per billion (_ppb) as a ratio, and any other unchanged. The
  * ending of `name` decides between counter, histogram and gauge
- * (metrics_text_head()).
- */
+ * (metrics_text_head()). */
 struct metrics_row {
 	enum metrics_source source;
 	/* a field of the source's message in control.proto */

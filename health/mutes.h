@@ -1,9 +1,7 @@
-/*
- * Reads the mutes that the nodes report. A mute is an administrator's order to
+/* Reads the mutes that the nodes report. A mute is an administrator's order to
  * ignore a fault. A muted fault is still found and recorded, but does not make
  * the cluster degraded. proto/mute.h says how mutes are stored. The functions
- * do no I/O.
- */
+ * do no I/O. */
 #ifndef RAFTFS_HEALTH_MUTES_H
 #define RAFTFS_HEALTH_MUTES_H
 
@@ -15,10 +13,8 @@
 const DistributedFs__Mute *mutes_at(const struct collect_nodes *nodes,
 				    size_t i);
 
-/*
- * Returns true if the mute had expired when the nodes were asked, by this
- * host's wall clock.
- */
+/* Returns true if the mute had expired when the nodes were asked, by this
+ * host's wall clock. */
 bool mutes_has_ended(const struct collect_nodes *nodes,
 		     const DistributedFs__Mute *mute);
 

@@ -1,5 +1,4 @@
-/*
- * Writes the advice of `raftfs status` for nodes that are lost for good. The
+/* Writes the advice of `raftfs status` for nodes that are lost for good. The
  * functions do no I/O.
  *
  * Only the administrator knows whether a disk is dead or just not mounted. So
@@ -20,20 +19,16 @@
 void recovery_advise_peer(const struct findings *found,
 			  struct verdict_fault *fault, const char *name);
 
-/*
- * Adds advice for the case that `raftfs status` runs on a host without a Raft
+/* Adds advice for the case that `raftfs status` runs on a host without a Raft
  * log. Such a host cannot know how many other nodes are left. `name` is the
- * host's node name, or NULL if the host has no configuration either.
- */
+ * host's node name, or NULL if the host has no configuration either. */
 void recovery_advise_empty_host(struct verdict_fault *fault, const char *name);
 
-/*
- * Handles the case that a peer has given up the first node of found->nodes. The
+/* Handles the case that a peer has given up the first node of found->nodes. The
  * peer then refuses that node, and runs in another cluster, as after a rescue.
  * Starting or rescuing old nodes would now create two diverging copies of the
  * files. So this replaces the fault's advice, and returns true. In any other
- * case it returns false.
- */
+ * case it returns false. */
 bool recovery_advise_if_given_up(const struct findings *found,
 				 struct verdict_fault *fault);
 

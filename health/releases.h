@@ -12,11 +12,9 @@
 bool releases_text(const struct collect_nodes *nodes,
 		   char text[RELEASES_TEXT_MAX]);
 
-/*
- * Returns the storaged status with the highest cluster version, or NULL if no
+/* Returns the storaged status with the highest cluster version, or NULL if no
  * node reports one. The cluster version is the version of the log's format that
- * all members have agreed to use.
- */
+ * all members have agreed to use. */
 const DistributedFs__StorageStatus *
 releases_newest(const struct collect_nodes *nodes);
 

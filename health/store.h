@@ -1,7 +1,5 @@
-/*
- * Summarizes what the nodes report about the S3 object store. The functions do
- * no I/O.
- */
+/* Summarizes what the nodes report about the S3 object store. The functions do
+ * no I/O. */
 #ifndef RAFTFS_HEALTH_STORE_H
 #define RAFTFS_HEALTH_STORE_H
 
@@ -9,14 +7,11 @@
 
 #define STORE_TEXT_MAX 128
 
-/*
- * Returns the node's report on the object store. Returns NULL if the node did
- * not answer, or knows of no object store.
- */
+/* Returns the node's report on the object store. Returns NULL if the node did
+ * not answer, or knows of no object store. */
 const DistributedFs__ObjectsStatus *store_of(const struct collect_node *node);
 
-/*
- * Returns the report on the object store from the node with the newest state.
+/* Returns the report on the object store from the node with the newest state.
  * Returns NULL if no node answered, or if that node knows of no object store.
  */
 const DistributedFs__ObjectsStatus *
@@ -26,10 +21,8 @@ store_newest(const struct collect_nodes *nodes);
  * store_newest() means that the object store is off. */
 bool store_is_known(const struct collect_nodes *nodes);
 
-/*
- * Returns true if the object store is in this mode. `store` may be NULL, which
- * counts as the mode "off".
- */
+/* Returns true if the object store is in this mode. `store` may be NULL, which
+ * counts as the mode "off". */
 bool store_mode_is(const DistributedFs__ObjectsStatus *store, const char *mode);
 
 /* Returns true if some node has failed to use the object store, and no node

@@ -8,16 +8,12 @@ struct usage_summary {
 	bool is_known;	       /* a storaged has answered */
 	uint64_t used_bytes;   /* file data, counted once */
 	uint64_t client_count; /* connections to the nodes that answered */
-	/*
-	 * The present time by the cluster's clock, which gives files their
-	 * times. Without a leader, it is this host's wall time.
-	 */
+	/* The present time by the cluster's clock, which gives files their
+	 * times. Without a leader, it is this host's wall time. */
 	int64_t now_ns;
 	int64_t backup_age_ns; /* age of the last backup; -1 if none is known */
-	/*
-	 * How far back in time the cluster keeps past states of the file tree;
-	 * -1 if it keeps no such history.
-	 */
+	/* How far back in time the cluster keeps past states of the file tree;
+	 * -1 if it keeps no such history. */
 	int64_t window_reach_ns;
 	/* The schedules in the newest state, borrowed from the nodes' answers;
 	 * NULL if they are unknown. */
@@ -30,11 +26,9 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes);
  * are scheduled. */
 int64_t usage_summary_snapshot_period_ns(const DistributedFs__Schedules *plan);
 
-/*
- * usage_summary_shrunk() writes a warning into `text`, and returns `text`. The
+/* usage_summary_shrunk() writes a warning into `text`, and returns `text`. The
  * warning says that the backup run->large_backup will expire, although it may
- * hold data that the newer backups lack.
- */
+ * hold data that the newer backups lack. */
 #define USAGE_SUMMARY_SHRUNK_BYTES 288
 const char *usage_summary_shrunk(const DistributedFs__Schedules *run,
 				 char text[USAGE_SUMMARY_SHRUNK_BYTES]);

@@ -15,26 +15,20 @@
 #define VERDICT_TEXT_MAX   384
 #define VERDICT_PART_MAX   48
 
-/*
- * The version of the JSON format that `raftfs status` prints. Adding keys does
- * not change the version.
- */
+/* The version of the JSON format that `raftfs status` prints. Adding keys does
+ * not change the version. */
 #define VERDICT_JSON_VERSION 1
 
-/*
- * One fault that a health check has found. `code`, `node` and `part` identify
- * the fault; its text may change while it lasts.
- */
+/* One fault that a health check has found. `code`, `node` and `part` identify
+ * the fault; its text may change while it lasts. */
 struct verdict_fault {
 	enum fault_code code;
 	/* The node with the fault, or "" for the cluster. For a link, the node
 	 * at its far end. */
 	char node[CONFIG_NAME_MAX];
-	/*
-	 * The part of the node that has the fault: a daemon such as "raftd".
+	/* The part of the node that has the fault: a daemon such as "raftd".
 	 * For a link, the node and daemon that report the fault, such as "n1
-	 * raftd". It may be "".
-	 */
+	 * raftd". It may be "". */
 	char part[VERDICT_PART_MAX];
 	bool muted;
 	char fault[VERDICT_TEXT_MAX];
@@ -64,10 +58,8 @@ struct verdict {
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* how many more voters may fail */
 	int64_t failure_pause_ns;    /* the result of catch_up_pause_ns() */
-	/*
-	 * True if the next four fields are valid. They are copied from struct
-	 * usage_summary, which describes them.
-	 */
+	/* True if the next four fields are valid. They are copied from struct
+	 * usage_summary, which describes them. */
 	bool knows_usage;
 	uint64_t used_bytes;
 	uint64_t client_count;
@@ -75,44 +67,33 @@ struct verdict {
 	int64_t window_reach_ns;
 	bool knows_room;
 	char fullest[CONFIG_NAME_MAX]; /* the data node with the least room */
-	/*
-	 * The free bytes on the node `fullest`. On a remote client, the free
-	 * bytes that the cluster has reported to that client.
-	 */
+	/* The free bytes on the node `fullest`. On a remote client, the free
+	 * bytes that the cluster has reported to that client. */
 	uint64_t available_bytes;
 	struct roles_witnesses witnesses;
 	/* During an upgrade, which node runs which version; otherwise "". */
 	char versions[RELEASES_TEXT_MAX];
-	/*
-	 * The version of the log's format that the cluster uses; 0 if no node
-	 * reports it.
-	 */
+	/* The version of the log's format that the cluster uses; 0 if no node
+	 * reports it. */
 	uint32_t cluster_version;
-	/*
-	 * The members that must be upgraded before cluster_version can rise, as
-	 * text.
-	 */
+	/* The members that must be upgraded before cluster_version can rise, as
+	 * text. */
 	char version_awaits[RELEASES_TEXT_MAX];
-	/*
-	 * The faults found. A fault is listed before the faults that it causes.
+	/* The faults found. A fault is listed before the faults that it causes.
 	 */
 	struct verdict_fault faults[VERDICT_FAULTS_MAX];
 	size_t fault_count;
 	size_t faults_dropped;
 };
 
-/*
- * These two hide file names from people who read the status without logging in.
+/* These two hide file names from people who read the status without logging in.
  * They drop the lists of files, and replace each word that is an absolute path
- * by "...".
- */
+ * by "...". */
 void verdict_hide_files(struct verdict *verdict);
 void verdict_hide_paths(char *text);
 
-/*
- * Prints the summary and the faults that are not muted to stdout. The summary
- * is verdict->line, or verdict->topics if stdout is a terminal.
- */
+/* Prints the summary and the faults that are not muted to stdout. The summary
+ * is verdict->line, or verdict->topics if stdout is a terminal. */
 void verdict_print(const struct verdict *verdict);
 
 /* For the case that no daemon has answered: prints the summary line and the

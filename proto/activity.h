@@ -6,17 +6,13 @@
 #include "common/latency.h"
 #include "proto/control.pb-c.h"
 
-/*
- * Starts a new Activity message that describes only this process. The message
+/* Starts a new Activity message that describes only this process. The message
  * is static. It stays valid, with all that the next two functions add, until
- * the next activity_begin(). Only one thread may use it.
- */
+ * the next activity_begin(). Only one thread may use it. */
 DistributedFs__Activity *activity_begin(void);
 
-/*
- * Converts a latency histogram into a value for a field of the message from
- * activity_begin(). The result borrows `latency`.
- */
+/* Converts a latency histogram into a value for a field of the message from
+ * activity_begin(). The result borrows `latency`. */
 DistributedFs__Durations *activity_durations(const struct latency *latency);
 
 /* Adds CPU time and memory of the supervisor and of its children. `supervisor`

@@ -1,7 +1,5 @@
-/*
- * Helpers for sockets: parsing addresses, connecting, listening, and watching
- * TCP connections. No function here looks up a host name.
- */
+/* Helpers for sockets: parsing addresses, connecting, listening, and watching
+ * TCP connections. No function here looks up a host name. */
 #ifndef RAFTFS_PROTO_ADDRESS_H
 #define RAFTFS_PROTO_ADDRESS_H
 
@@ -12,26 +10,20 @@
 
 #define ADDRESS_BACKLOG 128
 
-/*
- * Parses a numeric IPv4 or IPv6 address into *where, and sets *bytes to its
- * length. Returns false if `text` is neither.
- */
+/* Parses a numeric IPv4 or IPv6 address into *where, and sets *bytes to its
+ * length. Returns false if `text` is neither. */
 bool address_parse(const char *text, uint16_t port,
 		   struct sockaddr_storage *where, socklen_t *bytes);
 
-/*
- * Splits `text` into host and port. The text is "HOST", "HOST:PORT",
+/* Splits `text` into host and port. The text is "HOST", "HOST:PORT",
  * "[IPV6]:PORT" or a bare IPv6 address; HOST may be a name. The host is
  * normalized by host_canonical(). Returns false, and writes nothing, if the
- * text is malformed or its host does not fit.
- */
+ * text is malformed or its host does not fit. */
 bool address_split(const char *text, uint16_t default_port, char *host,
 		   size_t host_bytes, uint16_t *port);
 
-/*
- * Writes an IPv4 or IPv6 address as text, without its port. `text` must have
- * room for 46 bytes.
- */
+/* Writes an IPv4 or IPv6 address as text, without its port. `text` must have
+ * room for 46 bytes. */
 void address_text(const struct sockaddr *where, char *text);
 
 /* Like address_text(), for a socket's peer; "" if unknown. An IPv4 address
@@ -46,37 +38,29 @@ bool address_unix(const char *path, struct sockaddr_un *where);
  * accepted. */
 int address_connect(const char *path);
 
-/*
- * Writes the name of the program at the other end of the unix socket `fd`, as
+/* Writes the name of the program at the other end of the unix socket `fd`, as
  * that program gave it in address_connect(). Writes "" if the peer connected in
- * another way. This works also where /proc hides the process.
- */
+ * another way. This works also where /proc hides the process. */
 void address_peer_program(int fd, char *name, size_t size);
 
-/*
- * Like bind(2), but also accepts an address that this host does not have yet,
+/* Like bind(2), but also accepts an address that this host does not have yet,
  * as happens at boot. That case is logged, and the socket works once the
- * address is there. Returns -1 and sets errno on failure.
- */
+ * address is there. Returns -1 and sets errno on failure. */
 int address_bind(int fd, const struct sockaddr_storage *where, socklen_t bytes);
 
-/*
- * Returns a non-blocking TCP socket that listens at the address `text` and
+/* Returns a non-blocking TCP socket that listens at the address `text` and
  * `port`. It is bound with address_bind(). Returns -1 and sets errno on
- * failure.
- */
+ * failure. */
 int address_listen(const char *text, uint16_t port);
 
 /* Make a TCP connection fail 5 s after its peer vanished, also when nothing is
  * being sent. */
 void address_notice_silence(int fd);
 
-/*
- * If `excuses` is true, suspends the 5 s timeout that address_notice_silence()
+/* If `excuses` is true, suspends the 5 s timeout that address_notice_silence()
  * has set; if false, restores it. The timeout is too short for a slow link,
  * where acknowledgements and retransmissions wait behind data that keeps
- * arriving.
- */
+ * arriving. */
 void address_excuse_delay(int fd, bool excuses);
 
 /* Sets the limit of address_notice_silence() to limit_ms; 0 restores the 5
@@ -91,24 +75,18 @@ bool address_is_answered(int fd);
  * to its round trip. */
 bool address_is_queued(int fd);
 
-/*
- * Returns the number of TCP segments with data that the socket has received. It
+/* Returns the number of TCP segments with data that the socket has received. It
  * includes segments behind a lost one, which read(2) does not return yet. The
- * count wraps around.
- */
+ * count wraps around. */
 uint32_t address_segments_received(int fd);
 
-/*
- * Returns true if TCP has sent the same data three times without an
+/* Returns true if TCP has sent the same data three times without an
  * acknowledgement. This points to the network, because the peer's kernel
- * acknowledges data even if the peer's process hangs.
- */
+ * acknowledges data even if the peer's process hangs. */
 bool address_loses_packets(int fd);
 
-/*
- * Sets the socket's TCP congestion control to `to`, if it is now `from` and the
- * peer is on a LAN. Returns false if nothing was changed.
- */
+/* Sets the socket's TCP congestion control to `to`, if it is now `from` and the
+ * peer is on a LAN. Returns false if nothing was changed. */
 bool address_swap_congestion(int fd, const char *from, const char *to);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * The format of an archive: a checkpoint of storaged's state, as it is kept in
+/* The format of an archive: a checkpoint of storaged's state, as it is kept in
  * the object store.
  *
  * The content begins with storaged's snapshot file. Then come the chunks of
@@ -34,11 +33,9 @@
 
 struct archive {
 	uint64_t generation, id, salt; /* together, the archive's name */
-	/*
-	 * The last log entry that the snapshot includes: its index, its Raft
+	/* The last log entry that the snapshot includes: its index, its Raft
 	 * term, and its time stamp with the clock epoch to which that stamp
-	 * belongs.
-	 */
+	 * belongs. */
 	uint64_t index, term, epoch;
 	int64_t ts_ns;
 	/* The leader's wall time when it asked for the snapshot. */
@@ -55,19 +52,15 @@ struct archive {
 
 void archive_encode(const struct archive *archive,
 		    uint8_t manifest[ARCHIVE_MANIFEST_BYTES]);
-/*
- * Parses a manifest into *archive. Returns CORRUPT if the manifest is damaged,
- * or VERSION if a later release wrote it.
- */
+/* Parses a manifest into *archive. Returns CORRUPT if the manifest is damaged,
+ * or VERSION if a later release wrote it. */
 RFS_MUST_USE enum rfs_err archive_decode(struct bytes manifest,
 					 struct archive *archive);
 /* Like archive_decode(), for the next bytes of a stream. */
 RFS_MUST_USE enum rfs_err archive_read(FILE *in, struct archive *archive);
 
-/*
- * These two write the object name of the archive's manifest, or of one part of
- * its content. They read only `generation`, `id` and `salt` of *archive.
- */
+/* These two write the object name of the archive's manifest, or of one part of
+ * its content. They read only `generation`, `id` and `salt` of *archive. */
 void archive_manifest_name(const struct archive *archive,
 			   char name[OBJECT_NAME_BYTES]);
 void archive_part_name(const struct archive *archive, uint64_t part,

@@ -1,5 +1,4 @@
-/*
- * Unpacks a protobuf message into memory that is allocated and freed as a
+/* Unpacks a protobuf message into memory that is allocated and freed as a
  * whole.
  *
  * protobuf-c normally allocates each piece of a message separately. Here the
@@ -18,27 +17,21 @@
 void *arena_unpack(const ProtobufCMessageDescriptor *descriptor,
 		   const uint8_t *body, size_t bytes);
 
-/*
- * arena_unpack_in() is like arena_unpack(), but avoids a copy if the body lies
+/* arena_unpack_in() is like arena_unpack(), but avoids a copy if the body lies
  * in `block`, a reference-counted block (proto/block.h). `block` may be NULL.
  * If one `bytes` field makes up most of a large message, its data stays in the
  * block. The message then holds a reference to the block, and nobody else may
- * write to the block any more.
- */
+ * write to the block any more. */
 #define ARENA_IN_PLACE_BYTES (256u * 1024)
 void *arena_unpack_in(void *block, const ProtobufCMessageDescriptor *descriptor,
 		      const uint8_t *body, size_t bytes);
 
-/*
- * Returns the block in which arena_unpack_in() has left a large field of this
- * message, or NULL if all data was copied.
- */
+/* Returns the block in which arena_unpack_in() has left a large field of this
+ * message, or NULL if all data was copied. */
 void *arena_held_block(const void *message);
 
-/*
- * Frees a message from arena_unpack() or arena_unpack_in(), and no other.
- * `message` may be NULL. Thread-safe.
- */
+/* Frees a message from arena_unpack() or arena_unpack_in(), and no other.
+ * `message` may be NULL. Thread-safe. */
 void arena_free(void *message);
 
 #endif

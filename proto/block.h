@@ -26,11 +26,9 @@ void block_hold(void *bytes);
 /* Drops a reference. `bytes` may be NULL. Thread-safe. */
 void block_give(void *bytes);
 
-/*
- * Makes the allocator return large blocks to the kernel when they are freed. A
+/* Makes the allocator return large blocks to the kernel when they are freed. A
  * daemon calls this at its start. Otherwise, after a burst of traffic, the heap
- * would keep the memory of every size through which a queue had grown.
- */
+ * would keep the memory of every size through which a queue had grown. */
 void block_return_large(void);
 
 #endif

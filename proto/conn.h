@@ -1,5 +1,4 @@
-/*
- * A connection that carries framed messages over a unix socket or over TLS 1.3.
+/* A connection that carries framed messages over a unix socket or over TLS 1.3.
  * It runs on libev. The process must ignore SIGPIPE (process_harden() does
  * that).
  *
@@ -28,22 +27,18 @@ struct frame {
 	uint16_t type;
 	const uint8_t *body;
 	uint32_t body_bytes;
-	/*
-	 * The memory block that contains `body`. With it, arena_unpack_in() can
-	 * avoid a copy. May be NULL.
-	 */
+	/* The memory block that contains `body`. With it, arena_unpack_in() can
+	 * avoid a copy. May be NULL. */
 	void *block;
 };
 
 #define CONN_BEGUN_BYTES 16u
 
 struct conn_events {
-	/*
-	 * Called when the connection is ready to carry frames: the TLS
+	/* Called when the connection is ready to carry frames: the TLS
 	 * handshake is done and the peer's key is verified. It is called from
 	 * the loop, never from inside conn_dial_tls() or conn_adopt(). May be
-	 * NULL.
-	 */
+	 * NULL. */
 	void (*opened)(struct conn *conn, void *ctx);
 	void (*frame)(struct conn *conn, void *ctx, const struct frame *frame);
 	/* Called when the queue has fallen below half of its limit, after
@@ -55,32 +50,26 @@ struct conn_events {
 	 * frame, TIMEDOUT if connecting or the handshake took too long, or
 	 * IO. */
 	void (*closed)(struct conn *conn, void *ctx, enum rfs_err why);
-	/*
-	 * Asks whether a partly received frame may be kept in memory; called
+	/* Asks whether a partly received frame may be kept in memory; called
 	 * once for each such frame. frame->body_bytes is the length of the
 	 * whole body, but only arrived_bytes can be read. These are at least
 	 * CONN_BEGUN_BYTES, unless the body is shorter. If the callback returns
 	 * false, the body is dropped as it arrives, and frame() is not called.
 	 * If the callback is NULL, all frames are kept. Use it only together
-	 * with conn_refuse_fds().
-	 */
+	 * with conn_refuse_fds(). */
 	bool (*begun)(struct conn *conn, void *ctx, const struct frame *frame,
 		      uint32_t arrived_bytes);
-	/*
-	 * Called when more of a large frame has arrived, but not all. The body
+	/* Called when more of a large frame has arrived, but not all. The body
 	 * will not move within frame->block, so the callback may keep it with
 	 * block_hold(). The callback must call no conn_...() function for this
-	 * connection. May be NULL.
-	 */
+	 * connection. May be NULL. */
 	void (*grown)(void *ctx, const struct frame *frame,
 		      uint32_t arrived_bytes);
-	/*
-	 * Reports that the connection's memory use has changed by change_bytes.
+	/* Reports that the connection's memory use has changed by change_bytes.
 	 * That use is the data that waits to be sent, plus the full size of
 	 * frames that have begun to arrive. Any conn_...() function may call
 	 * this callback, so the callback must call none of them. The changes
-	 * add up to 0 when the connection ends. May be NULL.
-	 */
+	 * add up to 0 when the connection ends. May be NULL. */
 	void (*held)(struct conn *conn, void *ctx, int64_t change_bytes);
 };
 
@@ -92,11 +81,9 @@ struct tls; /* proto/tls.h */
 struct conn *conn_adopt(struct ev_loop *loop, int fd, size_t queue_max_bytes,
 			const struct conn_events *events, void *ctx);
 
-/*
- * Connects to the numeric address and port, and accepts only a peer with
+/* Connects to the numeric address and port, and accepts only a peer with
  * peer_key. Returns at once; the callback opened() or closed() follows. Returns
- * NULL for a bad address, or if memory is lacking.
- */
+ * NULL for a bad address, or if memory is lacking. */
 struct conn *conn_dial_tls(struct ev_loop *loop, struct tls *tls,
 			   const char *address, uint16_t port,
 			   const uint8_t peer_key[KEY_PUBLIC_BYTES],
@@ -118,14 +105,11 @@ struct conn *conn_accept_tls(struct ev_loop *loop, struct tls *tls, int fd,
 void conn_hand_over(struct conn *conn, size_t queue_max_bytes,
 		    const struct conn_events *events, void *ctx);
 
-/*
- * Returns the peer's public key. Call it only for a TLS connection that has
- * been opened.
- */
+/* Returns the peer's public key. Call it only for a TLS connection that has
+ * been opened. */
 const uint8_t *conn_peer_key(const struct conn *conn);
 
-/*
- * Queues one message, which is then sent unless the connection breaks. Returns
+/* Queues one message, which is then sent unless the connection breaks. Returns
  * FULL if the queue has no room; try again after the callback drained().
  * Returns CLOSED if the connection is broken already.
  *
@@ -136,11 +120,9 @@ const uint8_t *conn_peer_key(const struct conn *conn);
 RFS_MUST_USE enum rfs_err conn_send(struct conn *conn, enum frame_type type,
 				    const ProtobufCMessage *message, int fd);
 
-/*
- * Like conn_send(), but one large `bytes` field of the message is not copied.
+/* Like conn_send(), but one large `bytes` field of the message is not copied.
  * `loan` names that field's data and its memory block, which the queue
- * references until the data is sent (proto/outqueue.h). `loan` may be NULL.
- */
+ * references until the data is sent (proto/outqueue.h). `loan` may be NULL. */
 struct loan;
 RFS_MUST_USE enum rfs_err conn_send_lent(struct conn *conn,
 					 enum frame_type type,
@@ -155,44 +137,34 @@ RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
 					   enum frame_type type,
 					   const ProtobufCMessage *message);
 
-/*
- * From now on, the socket's send buffer in the kernel holds at most about 256
- * KiB of unsent data.
- */
+/* From now on, the socket's send buffer in the kernel holds at most about 256
+ * KiB of unsent data. */
 void conn_limit_unsent(struct conn *conn);
 
-/*
- * From now on, frames from conn_send_lent() have a low priority. Other frames
+/* From now on, frames from conn_send_lent() have a low priority. Other frames
  * overtake such a frame until its sending has begun. Each call of
  * conn_send_lent() must then pass a `loan` with data. This has no effect on a
- * unix socket.
- */
+ * unix socket. */
 void conn_defer_loans(struct conn *conn);
 
-/*
- * Tells the connection whether it now forwards data while that data is still
+/* Tells the connection whether it now forwards data while that data is still
  * arriving from elsewhere. Such a stream has pauses. TCP's congestion control
  * BBR may mistake them for a slow link, and then sends nothing for up to 200
  * ms. So on a LAN, Reno replaces BBR while `relays` is true. Choosing Reno
- * needs no privilege.
- */
+ * needs no privilege. */
 void conn_set_relaying(struct conn *conn, bool relays);
 
-/*
- * Sets the order in which connections send at the end of a loop iteration, the
+/* Sets the order in which connections send at the end of a loop iteration, the
  * highest priority first. The range is EV_MINPRI (the default) to EV_MAXPRI.
- * Call it only for a new connection.
- */
+ * Call it only for a new connection. */
 void conn_set_priority(struct conn *conn, int priority);
 
 /* From now on, an incoming frame with a larger body is INVALID. The default and
  * the maximum is FRAME_BODY_BYTES_MAX. */
 void conn_limit_frames(struct conn *conn, uint32_t body_bytes_max);
 
-/*
- * From now on, closes every file descriptor that the peer sends. A frame whose
- * header announces a descriptor is INVALID.
- */
+/* From now on, closes every file descriptor that the peer sends. A frame whose
+ * header announces a descriptor is INVALID. */
 void conn_refuse_fds(struct conn *conn);
 
 /* For TLS: renew the sending key after records_max records. The default is
@@ -217,13 +189,11 @@ uint64_t conn_moved_bytes(const struct conn *conn);
 void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
 		      uint64_t *received_bytes);
 
-/*
- * These two return true if a TCP connection is in a bulk transfer: it has moved
+/* These two return true if a TCP connection is in a bulk transfer: it has moved
  * at least 8 KiB since *mark was set. They then update *mark. The caller keeps
  * *mark between calls, and starts it at 0. conn_has_received() counts incoming
  * bytes. conn_has_delivered() counts the outgoing bytes that the peer's kernel
- * has acknowledged, but only while at least 8 KiB more are waiting.
- */
+ * has acknowledged, but only while at least 8 KiB more are waiting. */
 bool conn_has_delivered(const struct conn *conn, uint64_t *mark);
 bool conn_has_received(const struct conn *conn, uint64_t *mark);
 

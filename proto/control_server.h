@@ -1,5 +1,4 @@
-/*
- * The server for the control socket that every daemon has. Each request gets
+/* The server for the control socket that every daemon has. Each request gets
  * one reply.
  *
  * The daemon provides one function that fills a ControlReply. The server
@@ -18,11 +17,9 @@
 struct control_server;
 struct control_question;
 
-/*
- * The daemon's handler: answers `request` by filling *reply, which is already
+/* The daemon's handler: answers `request` by filling *reply, which is already
  * initialised. Data that *reply points to must stay valid until the handler's
- * next call. A returned error is sent as reply->err.
- */
+ * next call. A returned error is sent as reply->err. */
 typedef enum rfs_err control_answer(void *ctx,
 				    const DistributedFs__ControlRequest *request,
 				    DistributedFs__ControlReply *reply);
@@ -44,10 +41,8 @@ uid_t control_server_asker(const struct control_server *server);
 struct control_question *
 control_server_hold(struct control_server *server);
 
-/*
- * Answers a question that control_server_hold() has deferred; call it once. No
- * reply is sent if the asker has gone.
- */
+/* Answers a question that control_server_hold() has deferred; call it once. No
+ * reply is sent if the asker has gone. */
 void control_question_answer(struct control_question *question,
 			     const DistributedFs__ControlReply *reply);
 

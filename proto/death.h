@@ -1,5 +1,4 @@
-/*
- * The death notice: a datagram by which a supervisor tells the raftd of each
+/* The death notice: a datagram by which a supervisor tells the raftd of each
  * peer that its own raftd has died.
  *
  * It is sent by UDP to each peer's raft_port, after raftd has been reaped and
@@ -34,10 +33,8 @@
 struct death {
 	uint32_t node;			    /* id of the sender's node */
 	uint8_t digest[DEATH_DIGEST_BYTES]; /* first bytes of config.digest */
-	/*
-	 * The number that identifies the dead raftd's run; 0 if that raftd
-	 * never published one.
-	 */
+	/* The number that identifies the dead raftd's run; 0 if that raftd
+	 * never published one. */
 	uint64_t incarnation;
 	/* the Raft term in which raftd was leader when it died, or 0 */
 	uint64_t term_led;
@@ -54,13 +51,11 @@ void death_encode(const struct death *death, const struct node_key *key,
 RFS_MUST_USE enum rfs_err death_peek(const void *image, size_t bytes,
 				     uint32_t *node);
 
-/*
- * Verifies and parses a notice that a peer's raftd has died. Returns INVALID if
+/* Verifies and parses a notice that a peer's raftd has died. Returns INVALID if
  * `image` is no such notice, and DENIED if it is not signed by public_key.
  * *death is written only on RFS_ERR_OK. The caller must still check that
  * death->digest names this cluster, and death->incarnation the peer's current
- * run.
- */
+ * run. */
 RFS_MUST_USE enum rfs_err
 death_decode(const void *image, size_t bytes,
 	     const uint8_t public_key[KEY_PUBLIC_BYTES], struct death *death);

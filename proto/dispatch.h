@@ -18,19 +18,15 @@
 struct dispatch {
 	enum frame_type type;
 	const ProtobufCMessageDescriptor *descriptor;
-	/*
-	 * The handler. `message` has the type that `descriptor` describes. The
+	/* The handler. `message` has the type that `descriptor` describes. The
 	 * message is freed when take() returns, unless `keeps` is set. With
-	 * `keeps`, take() owns the message and must call frame_free().
-	 */
+	 * `keeps`, take() owns the message and must call frame_free(). */
 	void (*take)(void *ctx, void *message);
 	bool keeps;
 };
 
-/*
- * Makes one row of the table. `message` is the name of the protobuf message in
- * lower case.
- */
+/* Makes one row of the table. `message` is the name of the protobuf message in
+ * lower case. */
 #define DISPATCH(frame, message, function)                                     \
 	{.type = (frame),                                                      \
 	 .descriptor = &distributed_fs__##message##__descriptor,               \

@@ -1,5 +1,4 @@
-/*
- * The properties of each file operation that a client can request (FileOp in
+/* The properties of each file operation that a client can request (FileOp in
  * files.proto): its class and its traits.
  *
  * The numbers of the ops have no meaningful order. Use these functions, and
@@ -26,36 +25,26 @@ enum file_op_class {
 };
 
 enum file_op_trait {
-	/*
-	 * The op is not counted as a read or write of its client. Session
+	/* The op is not counted as a read or write of its client. Session
 	 * upkeep is not work of the user, and a request for events is meant to
-	 * wait.
-	 */
+	 * wait. */
 	FILE_OP_UNMETERED = 1 << 0,
-	/*
-	 * The op's answer shows the attributes, names or content of the inode
-	 * `ino`.
-	 */
+	/* The op's answer shows the attributes, names or content of the inode
+	 * `ino`. */
 	FILE_OP_READS_INODE = 1 << 1,
-	/*
-	 * The op changes the inode `ino` or `target_ino`, so their cached
-	 * attributes are stale afterwards.
-	 */
+	/* The op changes the inode `ino` or `target_ino`, so their cached
+	 * attributes are stale afterwards. */
 	FILE_OP_CHANGES_INODE = 1 << 2,
-	/*
-	 * The op passes through the node's fair queue, in which users take
+	/* The op passes through the node's fair queue, in which users take
 	 * turns to make changes. Such an op must not wait for another request.
 	 * So the op that locks a file lacks this trait: it may have to wait
-	 * until another client returns its rights to the file.
-	 */
+	 * until another client returns its rights to the file. */
 	FILE_OP_QUEUED = 1 << 3,
 
-	/*
-	 * A remote client, on a host that is not a node, may send the op (rule
+	/* A remote client, on a host that is not a node, may send the op (rule
 	 * X1). The op must name inodes only by `ino` and `target_ino`, and
 	 * remote_show() must translate all inodes of its answer. remote_batch.h
-	 * checks the single changes within a BATCH.
-	 */
+	 * checks the single changes within a BATCH. */
 	FILE_OP_REMOTE = 1 << 4,
 	/* The op is refused if the remote client has read-only access. */
 	FILE_OP_REMOTE_WRITES = 1 << 5,

@@ -19,8 +19,7 @@
 /* a bit in `version`: the frame carries a file descriptor */
 #define FRAME_WITH_FD 0x8000u
 
-/*
- * The frame types of all protocols. No number is used twice, so a message on
+/* The frame types of all protocols. No number is used twice, so a message on
  * the wrong socket is recognized. Each .proto file has a block of 100 numbers.
  */
 enum frame_type {
@@ -80,29 +79,23 @@ enum frame_type {
 	FRAME_FILES_GUEST_HELLO,
 	/* membership.proto: storaged to timesyncd */
 	FRAME_ROLL = 422,
-	/*
-	 * enroll.proto: from a host that wants to join the cluster, to storaged
+	/* enroll.proto: from a host that wants to join the cluster, to storaged
 	 */
 	FRAME_JOIN_REQUEST = 440,
 	FRAME_JOIN_REPLY,
 	/* control.proto: raftfs(1) to any daemon */
 	FRAME_CONTROL_REQUEST = 500,
 	FRAME_CONTROL_REPLY,
-	/*
-	 * objects.proto: storaged to objectd. A PUT request also carries a file
-	 * descriptor with the data.
-	 */
+	/* objects.proto: storaged to objectd. A PUT request also carries a file
+	 * descriptor with the data. */
 	FRAME_OBJECT_REQUEST = 700,
 	FRAME_OBJECT_REPLY,
 	/* relay.proto: storaged to storaged by way of their raftds */
 	FRAME_RELAY = 600,
-	/*
-	 * links.h: the first frame on an extra connection for bulk data (a
-	 * lane), in place of a hello. It has no body.
-	 */
+	/* links.h: the first frame on an extra connection for bulk data (a
+	 * lane), in place of a hello. It has no body. */
 	FRAME_LANE = 800,
-	/*
-	 * links.h: asks whether the peer's process still runs. It has no body.
+	/* links.h: asks whether the peer's process still runs. It has no body.
 	 */
 	FRAME_LINK_CHECK,
 	FRAME_LINK_ALIVE,

@@ -1,5 +1,4 @@
-/*
- * Handouts: file descriptors that the supervisor sends to its child daemons, at
+/* Handouts: file descriptors that the supervisor sends to its child daemons, at
  * their start or later.
  *
  * Each child starts with one end of a SOCK_SEQPACKET socketpair as descriptor
@@ -21,8 +20,7 @@
 
 #define HANDOUT_FD 3
 
-/*
- * The kinds of descriptor that the supervisor sends. The brackets say which
+/* The kinds of descriptor that the supervisor sends. The brackets say which
  * daemons receive one, and when.
  *
  * A descriptor may depend on a daemon that starts later than the receiver. It
@@ -32,77 +30,51 @@
 enum handout_kind {
 	/* [all, first] raftfs.conf, validated, read-only */
 	HANDOUT_CONFIG = 1,
-	/*
-	 * [timesyncd, start] The shared memory in which timesyncd publishes the
-	 * clock. timesyncd maps it, and then seals it.
-	 */
+	/* [timesyncd, start] The shared memory in which timesyncd publishes the
+	 * clock. timesyncd maps it, and then seals it. */
 	HANDOUT_CLOCK_WRITER,
-	/*
-	 * [raftd, storaged; start and each restart] The shared memory with
-	 * timesyncd's clock, for reading.
-	 */
+	/* [raftd, storaged; start and each restart] The shared memory with
+	 * timesyncd's clock, for reading. */
 	HANDOUT_CLOCK_READER,
-	/*
-	 * [raftd, start] The shared memory in which raftd publishes its Raft
-	 * state.
-	 */
+	/* [raftd, start] The shared memory in which raftd publishes its Raft
+	 * state. */
 	HANDOUT_CONS_WRITER,
-	/*
-	 * [timesyncd, storaged; start and restarts] The shared memory with
-	 * raftd's Raft state, for reading.
-	 */
+	/* [timesyncd, storaged; start and restarts] The shared memory with
+	 * raftd's Raft state, for reading. */
 	HANDOUT_CONS_READER,
-	/*
-	 * [raftd, storaged] A stream socket between these two daemons. When one
-	 * of them has restarted, a new socket replaces the old one.
-	 */
+	/* [raftd, storaged] A stream socket between these two daemons. When one
+	 * of them has restarted, a new socket replaces the old one. */
 	HANDOUT_LINK,
 	/* [all] Ends the first batch of handouts. It has no descriptor. */
 	HANDOUT_START,
-	/*
-	 * [timesyncd; once the BPF probes work, and whenever timesyncd starts
+	/* [timesyncd; once the BPF probes work, and whenever timesyncd starts
 	 * after that] The round-trip times of TCP connections, as those probes
-	 * measure them; read-only (bpf/path_rtt.h).
-	 */
+	 * measure them; read-only (bpf/path_rtt.h). */
 	HANDOUT_PATHS,
-	/*
-	 * [raftd, start] The configuration, with the nodes as they are written
+	/* [raftd, start] The configuration, with the nodes as they are written
 	 * in raftfs.conf. In HANDOUT_CONFIG, the present members from
-	 * members.conf replace those nodes.
-	 */
+	 * members.conf replace those nodes. */
 	HANDOUT_WRITTEN,
-	/*
-	 * [storaged, start] The shared memory in which storaged publishes the
+	/* [storaged, start] The shared memory in which storaged publishes the
 	 * offset from the internal time scale to cluster time
-	 * (shm/shiftpage.h).
-	 */
+	 * (shm/shiftpage.h). */
 	HANDOUT_SHIFT_WRITER,
-	/*
-	 * [timesyncd; start and restarts] The shared memory of
-	 * HANDOUT_SHIFT_WRITER, for reading.
-	 */
+	/* [timesyncd; start and restarts] The shared memory of
+	 * HANDOUT_SHIFT_WRITER, for reading. */
 	HANDOUT_SHIFT_READER,
-	/*
-	 * [raftd, storaged; when a daemon's state changes] The supervisor's
+	/* [raftd, storaged; when a daemon's state changes] The supervisor's
 	 * status, to be passed on to other nodes: SupervisorStatus of
-	 * control.proto, read-only.
-	 */
+	 * control.proto, read-only. */
 	HANDOUT_STATUS = 20,
-	/*
-	 * [all; at the start and at each change] The addresses that the
+	/* [all; at the start and at each change] The addresses that the
 	 * configured host names resolve to, if there are such names
-	 * (common/config/names.h).
-	 */
+	 * (common/config/names.h). */
 	HANDOUT_NAMES = 30,
-	/*
-	 * [storaged, timesyncd] A stream socket on which storaged tells
-	 * timesyncd the members and clients (timesyncd/tiers/rollfeed.h).
-	 */
+	/* [storaged, timesyncd] A stream socket on which storaged tells
+	 * timesyncd the members and clients (timesyncd/tiers/rollfeed.h). */
 	HANDOUT_ROLL = 40,
-	/*
-	 * [all; when the device appears] The hypervisor's clock device that the
-	 * option time_sync.vmclock names.
-	 */
+	/* [all; when the device appears] The hypervisor's clock device that the
+	 * option time_sync.vmclock names. */
 	HANDOUT_VMCLOCK = 50,
 	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */
 };
@@ -111,10 +83,8 @@ enum handout_kind {
 struct handout {
 	uint32_t kind; /* enum handout_kind */
 	uint32_t reserved;
-	/*
-	 * The generation number of a shared memory page, or the number of
-	 * reloads of the configuration.
-	 */
+	/* The generation number of a shared memory page, or the number of
+	 * reloads of the configuration. */
 	uint64_t generation;
 };
 

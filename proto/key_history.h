@@ -1,5 +1,4 @@
-/*
- * The history of a node's key: a list of renewals, each signed by the key that
+/* The history of a node's key: a list of renewals, each signed by the key that
  * it replaced.
  *
  * A peer that was off during the renewals knows only an earlier key. So the
@@ -20,10 +19,8 @@
 /* limited so that the history fits into a hello message of 4 KiB */
 #define KEY_HISTORY_MAX 16u
 
-/*
- * One renewal of a key. The history file and the hello message hold these
- * records end to end, the oldest first.
- */
+/* One renewal of a key. The history file and the hello message hold these
+ * records end to end, the oldest first. */
 struct key_renewal {
 	uint8_t from[KEY_PUBLIC_BYTES];
 	uint8_t to[KEY_PUBLIC_BYTES];
@@ -47,15 +44,12 @@ RFS_MUST_USE int key_history_save(const char *key_file,
 void key_history_add(struct key_history *history, const struct node_key *from,
 		     const uint8_t to[KEY_PUBLIC_BYTES]);
 
-/*
- * Returns the history in its serialized form. The result points into *history.
+/* Returns the history in its serialized form. The result points into *history.
  */
 struct bytes key_history_image(const struct key_history *history);
 
-/*
- * Returns true if the keys are equal, or if signed renewals lead from `known`
- * to `present`. `image` is a serialized history, and need not be trusted.
- */
+/* Returns true if the keys are equal, or if signed renewals lead from `known`
+ * to `present`. `image` is a serialized history, and need not be trusted. */
 bool key_history_leads(struct bytes image,
 		       const uint8_t known[KEY_PUBLIC_BYTES],
 		       const uint8_t present[KEY_PUBLIC_BYTES]);

@@ -1,5 +1,4 @@
-/*
- * Connects the daemons of one kind, such as all raftds, across the nodes. A
+/* Connects the daemons of one kind, such as all raftds, across the nodes. A
  * link is the pair of connections with one peer: one that this node dials, and
  * one that it accepts. The dialled connection has these states:
  *
@@ -66,20 +65,14 @@ struct link {
 	enum rfs_err failed;  /* how the last attempt to dial ended */
 	int64_t ready_raw_ns; /* when `ready` last changed */
 	bool on_fallback;     /* `out` goes to the fallback address */
-	/*
-	 * True once the peer has answered at node.address. Its second
-	 * (fallback) address is then no longer dialled.
-	 */
+	/* True once the peer has answered at node.address. Its second
+	 * (fallback) address is then no longer dialled. */
 	bool proven;
-	/*
-	 * The address at which the peer says that it listens
-	 * (link_learn_place()). told.id is 0 if the peer has not said it.
-	 */
+	/* The address at which the peer says that it listens
+	 * (link_learn_place()). told.id is 0 if the peer has not said it. */
 	struct config_node told;
-	/*
-	 * The numeric addresses that are being dialled: [0] for node.address,
-	 * which may be a host name, and [1] for the peer's fallback address.
-	 */
+	/* The numeric addresses that are being dialled: [0] for node.address,
+	 * which may be a host name, and [1] for the peer's fallback address. */
 	char picked[2][NAMES_ADDRESS_BYTES];
 	/* Why the link to a host name is down, for the status; or "". */
 	char why_down[128];
@@ -99,14 +92,11 @@ struct inbound {
 	void *ctx;
 	struct link *link; /* NULL before the hello, and after the close */
 	struct conn *conn; /* NULL after the close */
-	/*
-	 * Which process of the peer has connected; set by link_judge_hello().
+	/* Which process of the peer has connected; set by link_judge_hello().
 	 */
 	struct seat_claim claim;
-	/*
-	 * The total size of the requests on this connection that are not
-	 * answered yet (inbound_hold()).
-	 */
+	/* The total size of the requests on this connection that are not
+	 * answered yet (inbound_hold()). */
 	size_t held_bytes;
 	unsigned int holds;
 	ev_timer patience;
@@ -124,26 +114,20 @@ struct links_kind {
 	/* Called for a new link. The owner's part after struct link is zeroed.
 	 * May be NULL. */
 	void (*added)(struct link *link);
-	/*
-	 * Called when the link has been taken out of the list of peers, just
-	 * before it is freed. May be NULL.
-	 */
+	/* Called when the link has been taken out of the list of peers, just
+	 * before it is freed. May be NULL. */
 	void (*removed)(struct link *link);
 
-	/*
-	 * Called when the dialled connection link->out has opened. The callback
-	 * must send the hello, the first frame.
-	 */
+	/* Called when the dialled connection link->out has opened. The callback
+	 * must send the hello, the first frame. */
 	void (*greet)(struct link *link);
 	/* Called for a frame on link->out. While the link is not ready, the
 	 * frame is the answer to the hello: call link_accepted() or
 	 * link_refused(). */
 	void (*answer)(struct link *link, const struct frame *frame);
-	/*
-	 * Called when the peer has closed a connection. If `dialled`, it was
+	/* Called when the peer has closed a connection. If `dialled`, it was
 	 * the one that this node dialled, and the link was ready. Otherwise it
-	 * was the accepted one.
-	 */
+	 * was the accepted one. */
 	void (*lost)(struct link *link, bool dialled);
 
 	/* Called for the first frame on an accepted connection. Answer it, and
@@ -168,35 +152,28 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 			void *ctx);
 void links_free(struct links *links); /* may be NULL */
 
-/*
- * Sets the list of peers, with effect from the next loop iteration. `nodes` is
+/* Sets the list of peers, with effect from the next loop iteration. `nodes` is
  * copied, and this node itself is ignored in it. A link is closed if its node
  * is missing, or has another name, address, port or key. Links that wait to
- * dial again do so at once.
- */
+ * dial again do so at once. */
 void links_set(struct links *links, const struct config_node *nodes,
 	       uint32_t count);
 
-/*
- * Gives nodes a second address, for the case that the address from links_set()
+/* Gives nodes a second address, for the case that the address from links_set()
  * is out of date. `nodes` is copied. A link dials both addresses in turn, until
  * the peer has answered at the first. This node also listens at its own second
  * address, if it can bind that address and no peer has it. Keys still identify
  * the nodes. Call this at most once, while the process is still allowed to call
- * bind(2).
- */
+ * bind(2). */
 void links_set_fallbacks(struct links *links,
 			 const struct config_members *nodes);
 
-/*
- * Returns this node's description for its hello messages. If the node listens
+/* Returns this node's description for its hello messages. If the node listens
  * at its second address (links_set_fallbacks()), the description has that
- * address.
- */
+ * address. */
 const struct config_node *links_own_place(const struct links *links);
 
-/*
- * Records `place`, the address at which the peer listens according to its
+/* Records `place`, the address at which the peer listens according to its
  * hello.
  *
  * Set both_moved if the peer has reached this node at this node's fallback
@@ -211,16 +188,12 @@ void link_learn_place(struct link *link, const struct config_node *place,
  * link counts as lost. */
 void links_greet_again(struct links *links);
 
-/*
- * Stops or resumes reading frames from the peers that have completed their
- * hello.
- */
+/* Stops or resumes reading frames from the peers that have completed their
+ * hello. */
 void links_pause(struct links *links, bool is_paused);
 
-/*
- * Returns the random number that identifies this run of the process. Send it in
- * each hello, and in each answer to a hello.
- */
+/* Returns the random number that identifies this run of the process. Send it in
+ * each hello, and in each answer to a hello. */
 uint64_t links_incarnation(const struct links *links);
 
 /* links_at() returns the i-th link, or NULL after the last. links_find()
@@ -228,26 +201,20 @@ uint64_t links_incarnation(const struct links *links);
 struct link *links_at(const struct links *links, uint32_t i);
 struct link *links_find(const struct links *links, uint32_t node);
 
-/*
- * A link is *full* (congested) if the peer's host answers, but packets queue in
+/* A link is *full* (congested) if the peer's host answers, but packets queue in
  * the network. One TCP connection may then lose its packets for many seconds,
  * while others use all the bandwidth. So a connection of a full link may be
- * silent for LINK_FULL_SILENCE_MS before it counts as broken.
- */
+ * silent for LINK_FULL_SILENCE_MS before it counts as broken. */
 #define LINK_FULL_SILENCE_MS 60000
 bool link_is_full(const struct link *link);
 
-/*
- * Returns true if the link is ready and not congested, but its packets do not
- * arrive. link_status() then gives a reason in the field `why`.
- */
+/* Returns true if the link is ready and not congested, but its packets do not
+ * arrive. link_status() then gives a reason in the field `why`. */
 bool link_loses_packets(const struct link *link);
 
-/*
- * Returns true if the peer is sending bulk data on a connection that the peer
+/* Returns true if the peer is sending bulk data on a connection that the peer
  * has dialled. That is so if a large frame has partly arrived, or if requests
- * with data still wait for their answers (inbound_hold()).
- */
+ * with data still wait for their answers (inbound_hold()). */
 bool link_is_pushing(const struct link *link);
 
 struct link_report {
@@ -255,19 +222,15 @@ struct link_report {
 	const char *clones[SEAT_RIVALS_MAX];
 };
 
-/*
- * Fills *report with the link's state, for `raftfs status`. The pointers in
- * *report are valid until the loop handles its next event.
- */
+/* Fills *report with the link's state, for `raftfs status`. The pointers in
+ * *report are valid until the loop handles its next event. */
 void link_status(const struct link *link, struct link_report *report);
 
-/*
- * Decides whether the process that sent a hello on `in` may speak for the peer;
+/* Decides whether the process that sent a hello on `in` may speak for the peer;
  * only one process at a time may. The connection must have proved the peer's
  * key. Unless the result is GRANTED, refuse the hello with the text `why`. Do
  * not call link_note_refusal() in that case, because the link to the real peer
- * works.
- */
+ * works. */
 enum seat_verdict link_judge_hello(struct link *link, struct inbound *in,
 				   uint64_t incarnation,
 				   char why[LINK_REFUSED_MAX]);
@@ -275,47 +238,35 @@ enum seat_verdict link_judge_hello(struct link *link, struct inbound *in,
 /* Call when the peer has accepted the hello. Returns false, and closes
  * link->out, if another process of that node is connected. */
 RFS_MUST_USE bool link_accepted(struct link *link, uint64_t incarnation);
-/*
- * Call when the peer has refused the hello. The link dials again after
+/* Call when the peer has refused the hello. The link dials again after
  * again_sec seconds. If again_sec is 0, it waits as long as after any other
- * failure.
- */
+ * failure. */
 void link_refused(struct link *link, const char *code, const char *why,
 		  double again_sec);
 
-/*
- * Dials `count` extra connections to the peer (lanes), so that bulk data does
- * not delay other frames. Call it after link_accepted().
- */
+/* Dials `count` extra connections to the peer (lanes), so that bulk data does
+ * not delay other frames. Call it after link_accepted(). */
 void link_open_lanes(struct link *link, uint32_t count);
-/*
- * Returns the extra connection for bulk data with the index `lane`, or
+/* Returns the extra connection for bulk data with the index `lane`, or
  * link->out if there is none. The link must be ready. Frames may be sent on the
- * result at once.
- */
+ * result at once. */
 struct conn *link_lane(const struct link *link, uint32_t lane);
 
-/*
- * Records why a hello between the two nodes was refused, for the status; ""
- * clears the reason. A new reason is also logged.
- */
+/* Records why a hello between the two nodes was refused, for the status; ""
+ * clears the reason. A new reason is also logged. */
 void link_note_refusal(struct link *link, const char *code, const char *why);
 
 /* Treats the link as lost. Call it when the peer is silent on link->out. */
 void link_break(struct link *link);
 
-/*
- * inbound_hold() keeps `in` valid until inbound_release(), so that a request
+/* inbound_hold() keeps `in` valid until inbound_release(), so that a request
  * can be answered after the callback has returned. Meanwhile `bytes`, the size
- * of the request, is counted in in->held_bytes.
- */
+ * of the request, is counted in in->held_bytes. */
 void inbound_hold(struct inbound *in, size_t bytes);
 void inbound_release(struct inbound *in, size_t bytes);
 
-/*
- * Sends a message on an accepted connection, with the results of conn_send().
- * Returns CLOSED if the connection is gone.
- */
+/* Sends a message on an accepted connection, with the results of conn_send().
+ * Returns CLOSED if the connection is gone. */
 RFS_MUST_USE enum rfs_err inbound_send(struct inbound *in, enum frame_type type,
 				       const ProtobufCMessage *message);
 /* Like inbound_send(), but with conn_send_lazily(). */

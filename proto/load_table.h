@@ -38,18 +38,14 @@ static inline void load_row_count(DistributedFs__LoadRow *row, bool is_change,
 	*(is_change ? &row->write_bytes : &row->read_bytes) += bytes;
 }
 
-/*
- * Adds the counts of `row` to the table, and keeps no pointer into `row`. The
+/* Adds the counts of `row` to the table, and keeps no pointer into `row`. The
  * row's path is absolute, or "" if it is not known. If memory is lacking, the
- * row is dropped.
- */
+ * row is dropped. */
 void load_table_add(struct load_table *table,
 		    const DistributedFs__LoadRow *row);
 
-/*
- * Returns the table as a protobuf message, which is valid until the table
- * changes or moves in memory.
- */
+/* Returns the table as a protobuf message, which is valid until the table
+ * changes or moves in memory. */
 DistributedFs__Load *load_table_message(struct load_table *table);
 
 /* Frees all rows. */

@@ -1,7 +1,5 @@
-/*
- * Converts the description of a node between struct config_node and the
- * protobuf message Member.
- */
+/* Converts the description of a node between struct config_node and the
+ * protobuf message Member. */
 #ifndef RAFTFS_PROTO_MEMBER_H
 #define RAFTFS_PROTO_MEMBER_H
 
@@ -12,10 +10,8 @@
 void member_describe(const struct config_node *node,
 		     DistributedFs__Member *out);
 
-/*
- * Fills *node from the message. Returns INVALID if a field is too long. The
- * values are not checked; use config_node_fault() for that.
- */
+/* Fills *node from the message. Returns INVALID if a field is too long. The
+ * values are not checked; use config_node_fault() for that. */
 RFS_MUST_USE enum rfs_err member_parse(const DistributedFs__Member *in,
 				       uint32_t id, struct config_node *node);
 

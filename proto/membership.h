@@ -1,5 +1,4 @@
-/*
- * The list of the cluster's members, for hosts that are not members: remote
+/* The list of the cluster's members, for hosts that are not members: remote
  * clients, and hosts that only follow the cluster's clock.
  *
  * A node reports a list only if the list is committed and contains that node.
@@ -17,16 +16,12 @@
 #define MEMBERSHIP_PATH_MAX  (CONFIG_PATH_MAX + 48)
 
 struct membership {
-	/*
-	 * The log index of this list of members; 0 for the nodes that founded
-	 * the cluster.
-	 */
+	/* The log index of this list of members; 0 for the nodes that founded
+	 * the cluster. */
 	uint64_t index;
-	/*
-	 * A number that tells clusters with the same id and keys apart; 0 if
+	/* A number that tells clusters with the same id and keys apart; 0 if
 	 * unknown. It is needed because a cluster that is founded again counts
-	 * its log indexes from 0.
-	 */
+	 * its log indexes from 0. */
 	uint64_t cluster;
 	uint32_t count; /* 0 if no members are known */
 	struct config_node nodes[CONFIG_NODES_MAX];
@@ -45,10 +40,8 @@ void membership_encode(const struct membership *membership,
 bool membership_decode(struct bytes image, const char *cluster_id,
 		       struct membership *membership);
 
-/*
- * Returns true if a list of members with this `index` and `cluster` should
- * replace the list `known`.
- */
+/* Returns true if a list of members with this `index` and `cluster` should
+ * replace the list `known`. */
 bool membership_replaces(uint64_t index, uint64_t cluster,
 			 const struct membership *known);
 
@@ -58,27 +51,21 @@ const struct config_node *membership_find(const struct membership *membership,
 
 /* --- the file that keeps the list of members across a restart --- */
 
-/*
- * Writes the file's path, DIR/members-HASH. The hash covers the cluster's id
+/* Writes the file's path, DIR/members-HASH. The hash covers the cluster's id
  * and the keys of the nodes in the configuration. So several configurations can
  * share DIR. After an edit of those keys, the client finds no file and starts
- * again from the configured nodes.
- */
+ * again from the configured nodes. */
 void membership_path(const struct config *config, const char *dir,
 		     char path[MEMBERSHIP_PATH_MAX]);
 
-/*
- * Reads the list of members from the file. membership->count is 0 if the file
- * is missing, unreadable or damaged.
- */
+/* Reads the list of members from the file. membership->count is 0 if the file
+ * is missing, unreadable or damaged. */
 void membership_load(const char *path, const char *cluster_id,
 		     struct membership *membership);
 
-/*
- * Returns false if no file exists and none is needed. None is needed if
+/* Returns false if no file exists and none is needed. None is needed if
  * `learned`, the list from the cluster, is the initial list and equals
- * `sections`, the nodes in the configuration.
- */
+ * `sections`, the nodes in the configuration. */
 bool membership_needs_file(const char *path, const struct membership *learned,
 			   const struct membership *sections);
 

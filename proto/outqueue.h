@@ -1,9 +1,7 @@
-/*
- * The queue of bytes that a connection has yet to send. Small messages are
+/* The queue of bytes that a connection has yet to send. Small messages are
  * copied. Large data may instead stay in its reference-counted memory block
  * (proto/block.h). Such data is called a *loan*. The queue keeps a reference to
- * the block until the data is sent.
- */
+ * the block until the data is sent. */
 #ifndef RAFTFS_PROTO_OUTQUEUE_H
 #define RAFTFS_PROTO_OUTQUEUE_H
 
@@ -27,11 +25,9 @@ struct outqueue {
 	size_t deferred_bytes;
 };
 
-/*
- * Data that is sent without a copy: the value of one `bytes` field of a
+/* Data that is sent without a copy: the value of one `bytes` field of a
  * message, and the memory block that contains it. The data must not change
- * while anybody has a reference to the block.
- */
+ * while anybody has a reference to the block. */
 struct loan {
 	void *block;
 	struct bytes data;
@@ -42,11 +38,9 @@ struct loan {
 bool outqueue_add(struct outqueue *queue, const struct frame_head *head,
 		  const ProtobufCMessage *message, const struct loan *loan);
 
-/*
- * Like outqueue_add(), for a frame that later frames may overtake. The frame
+/* Like outqueue_add(), for a frame that later frames may overtake. The frame
  * joins the queue only when the queue has no other uncopied data (struct loan).
- * `loan` must not be empty.
- */
+ * `loan` must not be empty. */
 bool outqueue_defer(struct outqueue *queue, const struct frame_head *head,
 		    const ProtobufCMessage *message, const struct loan *loan);
 

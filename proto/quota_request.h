@@ -1,5 +1,4 @@
-/*
- * Encodes and decodes the fields of the request OP_SET_QUOTA.
+/* Encodes and decodes the fields of the request OP_SET_QUOTA.
  *
  * A request may ask to leave one of the two limits unchanged. A node of an
  * earlier release would ignore that flag and erase the limit. To prevent this,

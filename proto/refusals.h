@@ -10,10 +10,8 @@
 #define REFUSALS_CODE_VERSION  "version"
 #define REFUSALS_CODE_LOST_LOG "lost_log"
 #define REFUSALS_CODE_CLONE    "clone" /* this node is a copy of a member */
-/*
- * The peer has dropped this node from its cluster and goes on without it, as
- * after `raftfs members rescue`.
- */
+/* The peer has dropped this node from its cluster and goes on without it, as
+ * after `raftfs members rescue`. */
 #define REFUSALS_CODE_GIVEN_UP "given_up"
 /* the peer expects this node to have another key */
 #define REFUSALS_CODE_OWN_KEY  "own_key"
@@ -24,10 +22,8 @@
 #define REFUSALS_OTHER_VERSION "it speaks another version of the protocol"
 #define REFUSALS_LOST_LOG      "has lost its log"
 
-/*
- * The reasons given to a client that has seen another cluster, or log entries
- * that this cluster does not have (M10).
- */
+/* The reasons given to a client that has seen another cluster, or log entries
+ * that this cluster does not have (M10). */
 #define REFUSALS_OTHER_CLUSTER                                                 \
 	"another cluster answers now, as after a restore, a rescue or a "      \
 	"recovery; mount or connect again"
@@ -36,13 +32,11 @@
 	"from "                                                                \
 	"disk images; mount or connect again"
 
-/*
- * A special value of FileReply.roll_call, a field that normally asks a client
+/* A special value of FileReply.roll_call, a field that normally asks a client
  * to report its files. It serves mounts of older releases. A node sends it
  * before it first refuses a connected client that has seen another cluster, or
  * log entries that this cluster lacks. Such a mount then renews its session at
- * once, is refused, and stops.
- */
+ * once, is refused, and stops. */
 #define REFUSALS_ROLL_CALL UINT64_MAX
 
 #endif

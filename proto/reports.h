@@ -24,18 +24,14 @@
 
 #define REPORTS_LIMIT_NS (1 * NS_PER_SEC)
 #define REPORTS_AT_ONCE	 8u
-/*
- * The first id of this module's questions to peers. Other modules that ask over
- * the same links use lower ids.
- */
+/* The first id of this module's questions to peers. Other modules that ask over
+ * the same links use lower ids. */
 #define REPORTS_FIRST_ID (UINT64_C(1) << 48)
 
 struct reports;
 
-/*
- * The daemon's callback that sends a status question to a peer. It sends over
- * link->out, which is ready.
- */
+/* The daemon's callback that sends a status question to a peer. It sends over
+ * link->out, which is ready. */
 typedef enum rfs_err reports_ask(struct link *link,
 				 const DistributedFs__PeerControl *question);
 
@@ -44,12 +40,10 @@ struct reports *reports_new(struct ev_loop *ev, reports_ask *ask);
 /* `reports` may be NULL. Free the control server first. */
 void reports_free(struct reports *reports);
 
-/*
- * Asks all peers for their status. Call it while answering the request
+/* Asks all peers for their status. Call it while answering the request
  * CONTROL_CLUSTER. If it returns OK, this module sends the answer later.
  * Returns FULL if too many such requests are running. The fields `detailed` and
- * `load` of `asked` are passed on to the peers.
- */
+ * `load` of `asked` are passed on to the peers. */
 RFS_MUST_USE enum rfs_err
 reports_gather(struct reports *reports, const struct links *links,
 	       struct control_server *server,
@@ -62,10 +56,8 @@ bool reports_take(struct reports *reports, uint32_t node,
 /* The link to that node broke. */
 void reports_lost(struct reports *reports, uint32_t node);
 
-/*
- * Reads the supervisor's new status from `fd`, which came as HANDOUT_STATUS.
- * `fd` is borrowed.
- */
+/* Reads the supervisor's new status from `fd`, which came as HANDOUT_STATUS.
+ * `fd` is borrowed. */
 void reports_set_supervisor(struct reports *reports, int fd);
 /* Returns the supervisor's present status, or NULL if it has sent none. Valid
  * until the next call of this function or of reports_set_supervisor(). */

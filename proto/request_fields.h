@@ -12,18 +12,14 @@
 
 #include "proto/files.pb-c.h"
 
-/*
- * The shortest session timeout that a client can ask for. The client renews its
+/* The shortest session timeout that a client can ask for. The client renews its
  * session after a third of the timeout. The rest must cover a leader that
- * stalls for 3 s without noticing it (GRACE_GAP_NS).
- */
+ * stalls for 3 s without noticing it (GRACE_GAP_NS). */
 #define REQUEST_SESSION_MIN_MS 6000u
 
-/*
- * OP_OPEN_SESSION: the session timeout that the client wants, in ms; 0 for the
+/* OP_OPEN_SESSION: the session timeout that the client wants, in ms; 0 for the
  * node's session_timeout. Nodes up to release 0.9 ignore it. The reply has the
- * timeout that was granted.
- */
+ * timeout that was granted. */
 static inline void request_set_session_ms(DistributedFs__FileRequest *request,
 					  uint64_t life_ms)
 {
@@ -36,11 +32,9 @@ request_session_ms(const DistributedFs__FileRequest *request)
 	return request->length;
 }
 
-/*
- * OP_SETTLE: the client has seen all removals of files up to this log index. If
+/* OP_SETTLE: the client has seen all removals of files up to this log index. If
  * it still has such a file open, it has already asked the cluster to keep that
- * file.
- */
+ * file. */
 static inline void
 request_set_settled_index(DistributedFs__FileRequest *request,
 			  uint64_t settled_index)
@@ -54,10 +48,8 @@ request_settled_index(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/*
- * OP_SNAPSHOT, OP_UNDO_POINT: the log index that an earlier OP_SYNC_POINT has
- * returned.
- */
+/* OP_SNAPSHOT, OP_UNDO_POINT: the log index that an earlier OP_SYNC_POINT has
+ * returned. */
 static inline void request_set_sync_index(DistributedFs__FileRequest *request,
 					  uint64_t sync_index)
 {
@@ -70,10 +62,8 @@ request_sync_index(const DistributedFs__FileRequest *request)
 	return request->offset;
 }
 
-/*
- * OP_LOCKS: the number (ticket) that identifies a lock request which may still
- * be waiting.
- */
+/* OP_LOCKS: the number (ticket) that identifies a lock request which may still
+ * be waiting. */
 static inline void request_set_lock_ticket(DistributedFs__FileRequest *request,
 					   uint64_t ticket)
 {
@@ -86,10 +76,8 @@ request_lock_ticket(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/*
- * OP_PAGE: which shared memory page the client wants, as a PageKind. The value
- * is not checked here; a faulty client may send any number.
- */
+/* OP_PAGE: which shared memory page the client wants, as a PageKind. The value
+ * is not checked here; a faulty client may send any number. */
 static inline void request_set_page_kind(DistributedFs__FileRequest *request,
 					 uint64_t kind)
 {
@@ -102,11 +90,9 @@ request_page_kind(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/*
- * OP_BATCH: a batch carries changes that a mount has made locally, under its
+/* OP_BATCH: a batch carries changes that a mount has made locally, under its
  * exclusive right to some directories (a delegation). The value is the number
- * of changes sent under that delegation before this batch.
- */
+ * of changes sent under that delegation before this batch. */
 static inline void request_set_parts_before(DistributedFs__FileRequest *request,
 					    uint64_t parts_before)
 {
@@ -119,15 +105,11 @@ request_parts_before(const DistributedFs__FileRequest *request)
 	return request->offset;
 }
 
-/*
- * OP_RESERVE: the room that a mount wants set aside in one quota, for changes
- * that it makes locally and sends later.
- */
+/* OP_RESERVE: the room that a mount wants set aside in one quota, for changes
+ * that it makes locally and sends later. */
 struct request_need {
-	/*
-	 * The quota's number. If the request's `flags` is 1, this is a uid
-	 * instead, and names that user's quota.
-	 */
+	/* The quota's number. If the request's `flags` is 1, this is a uid
+	 * instead, and names that user's quota. */
 	uint64_t quota;
 	uint64_t bytes;
 	uint64_t files;
@@ -151,10 +133,8 @@ request_need(const DistributedFs__FileRequest *request)
 	};
 }
 
-/*
- * OP_SET_WINDOW: for how long the cluster keeps past states of the file tree
- * (window_ns), and the time between those states (step_ns).
- */
+/* OP_SET_WINDOW: for how long the cluster keeps past states of the file tree
+ * (window_ns), and the time between those states (step_ns). */
 struct request_window {
 	int64_t window_ns; /* 0 to keep no past states */
 	int64_t step_ns;
@@ -176,11 +156,9 @@ request_window(const DistributedFs__FileRequest *request)
 	};
 }
 
-/*
- * OP_WATCH: asks for the changes that follow a position. The position is a log
+/* OP_WATCH: asks for the changes that follow a position. The position is a log
  * index and the number of a change within that entry (`part`). wait_ms is how
- * long the node may wait for a new change.
- */
+ * long the node may wait for a new change. */
 struct request_watch {
 	uint64_t index;
 	uint64_t part;
@@ -205,25 +183,20 @@ request_watch(const DistributedFs__FileRequest *request)
 	};
 }
 
-/*
- * In REPORT_STOPS, a mount reports files whose calls fail because changes were
+/* In REPORT_STOPS, a mount reports files whose calls fail because changes were
  * lost. Its data is a host name and up to this many paths, each ended by NUL.
  */
 #define REQUEST_STOPS_PATHS_MAX	 8u
 #define REQUEST_STOPS_TEXT_BYTES 384u /* the most bytes of each text */
 
-/*
- * A mount that fails after losing changes reports the reason as text. That text
+/* A mount that fails after losing changes reports the reason as text. That text
  * may also say where the mount has saved the files that it could not send.
- * These words begin that part of the text.
- */
+ * These words begin that part of the text. */
 #define REQUEST_STOPS_UNSENT "; its unsent files "
 
-/*
- * Values for the field `flags` of REPORT_STOPS, a mount's report that it has
+/* Values for the field `flags` of REPORT_STOPS, a mount's report that it has
  * lost changes. If the whole mount fails with EIO, the value selects the advice
- * on how to repair the mount.
- */
+ * on how to repair the mount. */
 enum request_repair {
 	REQUEST_REPAIR_NONE = 0, /* the mount as a whole still works */
 	REQUEST_REPAIR_BY_HAND = 1,

@@ -1,5 +1,4 @@
-/*
- * How the schedules of backups and snapshots, and their results, are stored: as
+/* How the schedules of backups and snapshots, and their results, are stored: as
  * extended attributes of the root directory.
  *
  * Each attribute is a packed Schedules message (control.proto) with only some
@@ -21,34 +20,24 @@
 #define SCHEDULES_LAST_BACKUP	SCHEDULES_PREFIX "last-backup"
 #define SCHEDULES_SNAPSHOT_PLAN SCHEDULES_PREFIX "snapshot-plan"
 #define SCHEDULES_SNAPSHOT_RUN	SCHEDULES_PREFIX "snapshot-run"
-/*
- * The attribute that records from which earlier cluster this one was made, and
- * how. storaged does not report it in its status.
- */
+/* The attribute that records from which earlier cluster this one was made, and
+ * how. storaged does not report it in its status. */
 #define SCHEDULES_ORIGIN SCHEDULES_PREFIX "origin"
 
-/*
- * Texts for Schedules.backup_failure, the reason why a scheduled backup failed.
+/* Texts for Schedules.backup_failure, the reason why a scheduled backup failed.
  * The status chooses its advice by comparing them. They are stored, so they
- * must not change.
- */
+ * must not change. */
 
-/*
- * The backup directory belongs to another cluster. This cluster may take it
- * over if a user says so.
- */
+/* The backup directory belongs to another cluster. This cluster may take it
+ * over if a user says so. */
 #define SCHEDULES_OTHER_CLUSTER "it has the backups of another cluster"
-/*
- * The backup directory belongs to another cluster, and this cluster may not
- * take it over.
- */
+/* The backup directory belongs to another cluster, and this cluster may not
+ * take it over. */
 #define SCHEDULES_IN_USE "another cluster still makes its backups there"
 #define SCHEDULES_UNRELATED                                                    \
 	SCHEDULES_OTHER_CLUSTER ", which is no predecessor of this one"
-/*
- * The backup directory is unusable. Unless its disk comes back, the user must
- * schedule the backups again.
- */
+/* The backup directory is unusable. Unless its disk comes back, the user must
+ * schedule the backups again. */
 #define SCHEDULES_NO_LABEL                                                     \
 	"the directory or its file raftfs-backups is missing; is the disk "    \
 	"mounted?"

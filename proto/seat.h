@@ -42,12 +42,10 @@ struct seat_claim {
 struct seat_rival {
 	struct seat_claim claim;
 	int64_t until_raw_ns; /* when the rival is forgotten */
-	/*
-	 * Whenever this node refuses a rival, it sends a numbered check to the
+	/* Whenever this node refuses a rival, it sends a numbered check to the
 	 * process that it has accepted as the peer. An answer shows that the
 	 * accepted process still runs. This field is the number of the check
-	 * that was sent when this rival was first refused.
-	 */
+	 * that was sent when this rival was first refused. */
 	uint64_t check;
 	bool is_clone;
 };

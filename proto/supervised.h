@@ -1,5 +1,4 @@
-/*
- * A daemon's end of the channel from the supervisor (handout.h). Over it, the
+/* A daemon's end of the channel from the supervisor (handout.h). Over it, the
  * daemon gets its configuration, shared memory and sockets, and notices when
  * the supervisor ends. The message START ends the first batch.
  *
@@ -28,10 +27,8 @@ struct supervised_events {
 	 * shared-memory page or of a link. If the callback returns true, it has
 	 * taken ownership of fd; otherwise fd is closed. May be NULL. */
 	bool (*handed)(void *ctx, const struct handout *handout, int fd);
-	/*
-	 * The supervisor may send several descriptors together. This is called
-	 * after handed() was called for the last of them. May be NULL.
-	 */
+	/* The supervisor may send several descriptors together. This is called
+	 * after handed() was called for the last of them. May be NULL. */
 	void (*handed_all)(void *ctx);
 	/* Called when the supervisor is gone, which was logged. The daemon must
 	 * stop. */
@@ -56,12 +53,10 @@ struct supervised {
 /* Whether a supervisor started this process. */
 bool supervised_is(void);
 
-/*
- * Prepares raftd or storaged for opening its data. It hardens the process,
+/* Prepares raftd or storaged for opening its data. It hardens the process,
  * calls supervised_begin(), and loads the node's key. It also locks data_dir
  * against a second daemon named `role`, until the process ends. Errors are
- * logged.
- */
+ * logged. */
 RFS_MUST_USE enum rfs_err supervised_start(struct supervised *supervised,
 					   const char *role,
 					   struct config *config,

@@ -59,20 +59,17 @@ struct timepacket_head {
 	/* At offset 48. It counts the packets sent since the sender's boot. */
 	uint64_t counter;
 	uint64_t nonce;				  /* at 56 */
-	/*
-	 * The header ends with eight zero bytes at offset 64. The body follows.
+	/* The header ends with eight zero bytes at offset 64. The body follows.
 	 */
 };
 
 void timepacket_head_encode(const struct timepacket_head *head,
 			    uint8_t packet[TIMEPACKET_BYTES]);
 
-/*
- * Decodes only the header, and checks neither kind nor size. This is for the
+/* Decodes only the header, and checks neither kind nor size. This is for the
  * packets of hosts that only follow the cluster's clock. Those have kinds 9 to
  * 15 and another size (timesyncd/tiers/tierpacket.h). Returns INVALID for a
- * wrong magic, and VERSION for another version.
- */
+ * wrong magic, and VERSION for another version. */
 RFS_MUST_USE enum rfs_err
 timepacket_head_read(const uint8_t packet[TIMEPACKET_BODY_AT],
 		     struct timepacket_head *head);

@@ -48,12 +48,10 @@ RFS_MUST_USE enum rfs_err tls_peer_key(SSL *ssl, uint8_t key[KEY_PUBLIC_BYTES]);
  * 2^24.5 full records with AES-GCM. */
 #define TLS_RECORDS_PER_KEY (1u << 23)
 
-/*
- * Call it after each written record. *count counts the records that were sent
+/* Call it after each written record. *count counts the records that were sent
  * with the present key. Once it reaches records_max, the sending key is
  * renewed, as soon as the socket has room for the key update. Each side renews
- * its own sending key.
- */
+ * its own sending key. */
 void tls_record_written(SSL *ssl, uint32_t *count, uint32_t records_max);
 
 /* Log and clear OpenSSL's error queue at debug level. */

@@ -1,5 +1,4 @@
-/*
- * Passes on a change of the cluster's members, in two stages.
+/* Passes on a change of the cluster's members, in two stages.
  *
  * The list of peers (the roster), the links to the peers and storaged get the
  * change at once, committed or not. The file members.conf gets it only when it
@@ -45,11 +44,9 @@ struct changes {
 	 * if no peer did. This node's own log may lack that entry. */
 	uint64_t removed_index;
 	bool forgotten; /* a peer reported that this node has lost its log */
-	/*
-	 * True once this node has found that it is one of the cluster's first
+	/* True once this node has found that it is one of the cluster's first
 	 * nodes, and has lost its disk. It has then reconnected to its peers to
-	 * tell them so.
-	 */
+	 * tell them so. */
 	bool shut_out;
 };
 
@@ -84,12 +81,10 @@ const char *changes_standing(const struct raft_view *view);
 const char *changes_why(const struct changes *changes,
 			const struct raft_view *view);
 
-/*
- * Returns true if this node had a log and has lost it. There are two cases. One
+/* Returns true if this node had a log and has lost it. There are two cases. One
  * of the cluster's first nodes has an empty disk, although the cluster has
  * begun. Or a node tries to join, although its peers already know it as a
- * voter.
- */
+ * voter. */
 bool changes_has_lost_log(const struct changes *changes,
 			  const struct raft_view *view);
 

@@ -21,10 +21,8 @@
 /* A node is unfit once storaged has been away for this long. A restart of
  * storaged takes less time. */
 #define CONDITION_UNSERVED_NS (1 * NS_PER_SEC)
-/*
- * storaged counts as hung once committed entries have waited for this long, and
- * it has applied none of them.
- */
+/* storaged counts as hung once committed entries have waited for this long, and
+ * it has applied none of them. */
 #define CONDITION_STUCK_NS    (1 * NS_PER_SEC)
 
 struct condition_facts {
@@ -40,11 +38,9 @@ struct condition_facts {
 struct condition {
 	struct condition_facts facts;
 	int64_t looked_raw_ns;
-	/*
-	 * The present durations of three faults of storaged: it is away; it has
+	/* The present durations of three faults of storaged: it is away; it has
 	 * not answered a question; it applies no entry although committed
-	 * entries wait.
-	 */
+	 * entries wait. */
 	int64_t unserved_ns, silent_ns, stuck_ns;
 };
 

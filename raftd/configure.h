@@ -1,5 +1,4 @@
-/*
- * Lists and changes the members for raftfs(1).
+/* Lists and changes the members for raftfs(1).
  *
  * The core decides whether a change may be made. This module translates the
  * request. If the core refuses, this module adds the names and numbers that an
@@ -25,12 +24,10 @@ RFS_MUST_USE enum rfs_err
 configure_change(struct loop *loop, const DistributedFs__MemberChange *change,
 		 DistributedFs__ControlReply *reply);
 
-/*
- * A witness is a node that keeps few or no copies of file data. An
+/* A witness is a node that keeps few or no copies of file data. An
  * administrator may excuse a witness: writes then count it as having a copy,
  * although it stores none. On the leader, this call ends that excuse once the
- * nodes that keep file data work again. Call it often.
- */
+ * nodes that keep file data work again. Call it often. */
 void configure_end_excuse(struct loop *loop);
 
 #endif

@@ -16,10 +16,8 @@
 #include "raftd/disk/hardstate.h"
 
 struct dropped {
-	/*
-	 * The index of the last entry that was committed on this node, but that
-	 * the cluster may have lost since; 0 if no such loss was noted.
-	 */
+	/* The index of the last entry that was committed on this node, but that
+	 * the cluster may have lost since; 0 if no such loss was noted. */
 	uint64_t index;
 	uint32_t leader; /* the leader whose log lacked that entry */
 	int64_t wall_ns; /* when the loss was found */
@@ -33,11 +31,9 @@ void dropped_load(const char *dir, struct dropped *dropped);
 void dropped_note(const char *dir, struct dropped *dropped, uint64_t index,
 		  uint32_t leader);
 
-/*
- * Stores in the hard state that the next start must discard the log, and exits.
+/* Stores in the hard state that the next start must discard the log, and exits.
  * The caller must set state.floor to raft_effects.contradicted_floor. The new
- * log must reach that entry before this node stands for election.
- */
+ * log must reach that entry before this node stands for election. */
 void dropped_give_up_log(struct hardstate_file *file, struct hardstate state)
 	__attribute__((noreturn));
 
@@ -45,10 +41,8 @@ void dropped_give_up_log(struct hardstate_file *file, struct hardstate state)
  * the log before opening it. */
 bool dropped_has_given_up(const struct hardstate *state);
 
-/*
- * Removes the log, and the file snapshot.meta that describes the newest
- * snapshot. Returns IO on failure (logged).
- */
+/* Removes the log, and the file snapshot.meta that describes the newest
+ * snapshot. Returns IO on failure (logged). */
 RFS_MUST_USE enum rfs_err dropped_remove_log(const char *dir);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Explains in sentences, for `raftfs status`, why the election timeout, the
- * heartbeat interval and the leases have their present values.
- */
+/* Explains in sentences, for `raftfs status`, why the election timeout, the
+ * heartbeat interval and the leases have their present values. */
 #ifndef RAFTFS_RAFTD_EXPLAIN_H
 #define RAFTFS_RAFTD_EXPLAIN_H
 

@@ -1,8 +1,6 @@
-/*
- * The hello, the first message between two raftds. This module decides whether
+/* The hello, the first message between two raftds. This module decides whether
  * a peer may stay connected, and what a refused peer is told. Pure: no I/O, no
- * clock.
- */
+ * clock. */
 #ifndef RAFTFS_RAFTD_GREETING_H
 #define RAFTFS_RAFTD_GREETING_H
 

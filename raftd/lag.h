@@ -21,10 +21,8 @@
 /* The inputs that struct raft_view does not have. */
 struct lag_facts {
 	uint64_t applied_index;
-	/*
-	 * True if storaged has applied entries that the leader's log is not
-	 * known to contain. Reads are then refused.
-	 */
+	/* True if storaged has applied entries that the leader's log is not
+	 * known to contain. Reads are then refused. */
 	bool in_doubt;
 	/* How many requests for a read index were granted, and refused, since
 	 * the start. */
@@ -33,11 +31,9 @@ struct lag_facts {
 	uint64_t base_bytes; /* about the size of a snapshot */
 	/* The bytes of a snapshot that each peer of the view has received. */
 	uint64_t base_sent_bytes[RAFT_PEERS_MAX];
-	/*
-	 * For each peer in struct raft_view, the total bytes that TCP has
+	/* For each peer in struct raft_view, the total bytes that TCP has
 	 * delivered to it while more entries were waiting. Idle periods are
-	 * left out, so the growth of this count shows the link's rate.
-	 */
+	 * left out, so the growth of this count shows the link's rate. */
 	uint64_t carried_bytes[RAFT_PEERS_MAX];
 };
 
@@ -50,12 +46,10 @@ struct lag_gauge {
 	int64_t stalled_ns;
 	uint64_t behind_bytes;
 	uint64_t bytes_per_sec; /* the consumer's rate; 0 if not measured */
-	/*
-	 * True if the node is a witness (a member without file data) that is
+	/* True if the node is a witness (a member without file data) that is
 	 * silent or too far behind. Writers are normally slowed down so that a
 	 * witness keeps up. They are not slowed down for a witness that is
-	 * away.
-	 */
+	 * away. */
 	bool is_away;
 	/* The bytes that the node's host has received since the node last
 	 * stored an entry. They count as progress, because a large entry takes
@@ -70,22 +64,16 @@ struct lag_gauge {
 	/* The time over which bytes_per_sec is averaged; 0 if that rate is only
 	 * a lower bound. */
 	int64_t measured_ns;
-	/*
-	 * Catching up is measured in stages. The goal of a stage is to take all
+	/* Catching up is measured in stages. The goal of a stage is to take all
 	 * the bytes that the consumer lacked when the stage began, at
-	 * goal_raw_ns. goal_bytes is what is left of them.
-	 */
+	 * goal_raw_ns. goal_bytes is what is left of them. */
 	uint64_t goal_bytes;
 	int64_t goal_raw_ns;
-	/*
-	 * Raw time at which the consumer was last up to date: it lacked
-	 * nothing, or finished a stage within a second.
-	 */
+	/* Raw time at which the consumer was last up to date: it lacked
+	 * nothing, or finished a stage within a second. */
 	int64_t current_raw_ns;
-	/*
-	 * How many calls of lag_note() have seen the consumer make progress
-	 * since it was last up to date (current_raw_ns).
-	 */
+	/* How many calls of lag_note() have seen the consumer make progress
+	 * since it was last up to date (current_raw_ns). */
 	uint64_t step_count;
 };
 
@@ -93,11 +81,9 @@ struct lag_gauge {
 struct lag {
 	struct lag_facts facts;
 	uint64_t term;
-	/*
-	 * Samples of the log's total payload bytes at earlier commit indexes,
+	/* Samples of the log's total payload bytes at earlier commit indexes,
 	 * ascending. They give the size of entries that are no longer in
-	 * memory.
-	 */
+	 * memory. */
 	struct lag_mark {
 		uint64_t index, bytes;
 	} marks[LAG_MARKS_MAX];

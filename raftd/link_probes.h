@@ -35,10 +35,8 @@ struct link_probes_path {
 	uint64_t token;
 	struct sockaddr_storage address;
 	socklen_t address_bytes;
-	/*
-	 * The UDP payload size at which a probe is as large as a full TCP
-	 * packet to this peer.
-	 */
+	/* The UDP payload size at which a probe is as large as a full TCP
+	 * packet to this peer. */
 	uint32_t full_bytes;
 };
 
@@ -62,8 +60,7 @@ void link_probes_send(const struct link_probes *probes,
 struct link_probes_datagram {
 	bool is_echo;
 	uint32_t sender;
-	/*
-	 * The fields of the datagram. A probe uses this struct too.
+	/* The fields of the datagram. A probe uses this struct too.
 	 * echo.returned_wall_ns is the time at which the datagram arrived here.
 	 */
 	struct link_echo echo;

@@ -1,5 +1,4 @@
-/*
- * TCP's round trip to a peer, as the kernel measured it.
+/* TCP's round trip to a peer, as the kernel measured it.
  *
  * It is the minimum of the last minutes, not the smoothed value. If the peer
  * seldom answers, the smoothed value includes delayed acknowledgements (up to

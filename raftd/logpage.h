@@ -21,26 +21,20 @@
 /* A page ends with the entry that exceeds this size. */
 #define LOGPAGE_BYTES_MAX   (256u * 1024)
 
-/*
- * A buffer for one page of the output of `raftfs log`. It is made once and
- * filled many times. logpage_new() returns NULL if memory is short.
- */
+/* A buffer for one page of the output of `raftfs log`. It is made once and
+ * filled many times. logpage_new() returns NULL if memory is short. */
 struct logpage;
 struct logpage *logpage_new(void);
 void logpage_free(struct logpage *logpage); /* may be NULL */
 
-/*
- * Returns the records that convert the stamps of log entries to cluster time
+/* Returns the records that convert the stamps of log entries to cluster time
  * (timepoints.h). Each record gives the offset between the two at one entry.
- * logpage_fill() adds a few of these records to each page of its output.
- */
+ * logpage_fill() adds a few of these records to each page of its output. */
 struct timepoints *logpage_points(struct logpage *logpage);
 
-/*
- * Returns a page of committed entries from request->from_index on. Entries
+/* Returns a page of committed entries from request->from_index on. Entries
  * stamped before request->since_ns are left out. The result belongs to
- * `logpage`. Its pointers into the log are valid until the next raft_step().
- */
+ * `logpage`. Its pointers into the log are valid until the next raft_step(). */
 DistributedFs__RaftLog *
 logpage_fill(struct logpage *logpage, const struct raft *raft,
 	     const struct raft_now *now,

@@ -1,7 +1,5 @@
-/*
- * Runs raftd: all parts of the daemon share one event loop, whose thread never
- * waits for a disk. step.h says how an event is handled.
- */
+/* Runs raftd: all parts of the daemon share one event loop, whose thread never
+ * waits for a disk. step.h says how an event is handled. */
 #ifndef RAFTFS_RAFTD_LOOP_H
 #define RAFTFS_RAFTD_LOOP_H
 

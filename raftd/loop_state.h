@@ -41,10 +41,8 @@ struct loop {
 	struct raft_view view;
 	struct pages *pages;
 	struct work_pool *worker;
-	/*
-	 * The thread that reads and writes bulk data for peers that lag. One of
-	 * its jobs may take minutes.
-	 */
+	/* The thread that reads and writes bulk data for peers that lag. One of
+	 * its jobs may take minutes. */
 	struct work_pool *bulk_worker;
 	struct disk *disk;
 	struct logreads *logreads;
@@ -64,27 +62,22 @@ struct loop {
 	struct questions questions;
 	struct reports *reports;
 
-	/*
-	 * `configuring` is true while the raft core handles a change of the
+	/* `configuring` is true while the raft core handles a change of the
 	 * members (RAFT_EV_CONFIGURE). The core's answer is then saved in
-	 * `configured`.
-	 */
+	 * `configured`. */
 	bool configuring;
 	struct raft_proposal_done configured;
 	struct logpage *logpage;
 
-	/*
-	 * `stepping` is true while the raft core handles an event (a step).
+	/* `stepping` is true while the raft core handles an event (a step).
 	 * Steps never nest, so an event that arises meanwhile waits in
 	 * `posted`. `holding` is true while a new term or vote is being written
 	 * to disk. Events then wait in `posted` too, and `held` keeps the
-	 * effects of the step that changed term or vote.
-	 */
+	 * effects of the step that changed term or vote. */
 	bool stepping;
 	bool holding;
 	struct raft_effects held;
-	/*
-	 * The members and the lease durations of a snapshot that was just
+	/* The members and the lease durations of a snapshot that was just
 	 * installed. The event SNAPSHOT_INSTALLED in `posted` points to them.
 	 */
 	struct raft_membership installed;
@@ -96,44 +89,35 @@ struct loop {
 
 	struct committime committime;
 	struct compaction compaction;
-	/*
-	 * Raw clock time at which a majority of the nodes was last connected.
+	/* Raw clock time at which a majority of the nodes was last connected.
 	 * It decides whether this node may be told to go on alone (rescue.h).
 	 */
 	int64_t majority_linked_raw_ns;
 	struct condition condition;
-	/*
-	 * Why this node is unfit to lead, as the bits last sent to the raft
-	 * core in RAFT_EV_HOST.
-	 */
+	/* Why this node is unfit to lead, as the bits last sent to the raft
+	 * core in RAFT_EV_HOST. */
 	uint32_t unfit;
 	uint32_t condition_checks;
 	struct lag lag;
 	struct dropped dropped;
-	/*
-	 * True if the previous run of raftd has dropped its log on purpose
+	/* True if the previous run of raftd has dropped its log on purpose
 	 * (dropped.h). Fetching the entries again then does not count as a
-	 * repair.
-	 */
+	 * repair. */
 	bool log_given_up;
 
 	/* libev watchers. */
 	ev_io deadline; /* a timerfd for the raft core's next timeout */
 	int64_t armed_raw_ns;
-	/*
-	 * Sets the timerfd `deadline` once per loop iteration. This watcher is
+	/* Sets the timerfd `deadline` once per loop iteration. This watcher is
 	 * never started; each step of the raft core triggers it with
-	 * ev_feed_event().
-	 */
+	 * ev_feed_event(). */
 	ev_prepare rearm;
 	struct guard *guard; /* NULL if real-time priority is not permitted */
 	ev_signal term, interrupt;
 	ev_timer heartbeat; /* sends signs of life to the supervisor */
 	ev_timer condition_timer;
-	/*
-	 * Limits the time for passing leadership to another node before raftd
-	 * stops.
-	 */
+	/* Limits the time for passing leadership to another node before raftd
+	 * stops. */
 	ev_timer stop_timeout;
 	bool stopping;
 	struct stall stall;

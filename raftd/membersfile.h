@@ -1,5 +1,4 @@
-/*
- * Writes members.conf, the file that keeps the list of members for the next
+/* Writes members.conf, the file that keeps the list of members for the next
  * start. The file is replaced atomically.
  *
  * The supervisor uses this file in preference to the node sections of

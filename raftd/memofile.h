@@ -1,5 +1,4 @@
-/*
- * The file data_dir/raftd/time, in which raftd saves what it knows of the
+/* The file data_dir/raftd/time, in which raftd saves what it knows of the
  * cluster's time for its next start (struct raft_memo).
  *
  * The file is written in place. It is synced only after the wall clock was
@@ -24,19 +23,15 @@ struct memofile;
 struct memofile *memofile_open(const char *dir, struct work_pool *worker,
 			       struct raft_restart *restart);
 
-/*
- * Keeps the file up to date; call it after each step of the raft core. The
+/* Keeps the file up to date; call it after each step of the raft core. The
  * worker thread writes the file when the clock's epoch has changed or the wall
  * clock was stepped. It writes again a second later, and then at intervals that
- * double up to a minute.
- */
+ * double up to a minute. */
 void memofile_follow(struct memofile *file, const struct raft *raft,
 		     const struct raft_view *view, int64_t raw_ns);
 
-/*
- * Writes the file once more, and closes it. Call it after the worker thread has
- * ended. Both arguments may be NULL.
- */
+/* Writes the file once more, and closes it. Call it after the worker thread has
+ * ended. Both arguments may be NULL. */
 void memofile_close(struct memofile *file, const struct raft *raft);
 
 #endif

@@ -42,10 +42,8 @@ void questions_done(struct questions *questions, uint32_t node,
 		    const DistributedFs__PeerControlDone *done);
 void questions_lost(struct questions *questions, uint32_t node);
 
-/*
- * Answers each question that has waited for QUESTIONS_LIMIT_NS with the error
- * UNKNOWN, since the leader may have acted on it.
- */
+/* Answers each question that has waited for QUESTIONS_LIMIT_NS with the error
+ * UNKNOWN, since the leader may have acted on it. */
 void questions_expire(struct questions *questions, int64_t now_raw_ns);
 
 #endif

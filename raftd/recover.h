@@ -1,5 +1,4 @@
-/*
- * `raftfs-raftd --recover`: creates a new Raft log that continues from a
+/* `raftfs-raftd --recover`: creates a new Raft log that continues from a
  * checkpoint in the object store.
  *
  * The result looks like the disk of a node that has just taken a snapshot and

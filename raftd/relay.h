@@ -14,17 +14,13 @@
 #include "raftd/peers.h"
 #include "relay.pb-c.h"
 
-/*
- * Forwards a message from this node's storaged to the raftd of the node that
- * the message names.
- */
+/* Forwards a message from this node's storaged to the raftd of the node that
+ * the message names. */
 void relay_out(struct peers *peers, struct storage *storage, uint32_t self,
 	       DistributedFs__Relay *relay);
 
-/*
- * Delivers a message that came from the raftd of node `from` to this node's
- * storaged.
- */
+/* Delivers a message that came from the raftd of node `from` to this node's
+ * storaged. */
 void relay_in(struct peers *peers, struct storage *storage, uint32_t from,
 	      DistributedFs__Relay *relay);
 

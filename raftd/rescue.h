@@ -1,5 +1,4 @@
-/*
- * Handles `raftfs members rescue`, which makes this node the only member after
+/* Handles `raftfs members rescue`, which makes this node the only member after
  * a majority was lost (core/rescue.h).
  *
  * The raft core refuses a rescue while it hears a leader. This module also
@@ -16,15 +15,12 @@
 
 struct loop;
 
-/*
- * Records whether a majority of the nodes is connected. If a rescue has turned
+/* Records whether a majority of the nodes is connected. If a rescue has turned
  * this node from a witness into a data node, it also logs that. Call it at
- * least once a second.
- */
+ * least once a second. */
 void rescue_look(struct loop *loop, int64_t now_raw_ns);
 
-/*
- * Handles CONTROL_RESCUE, the request that this node go on as the only member.
+/* Handles CONTROL_RESCUE, the request that this node go on as the only member.
  * If the list request->given_up is empty, nothing changes. Otherwise the list
  * must name all other members. reply->rescue is set unless this node is no
  * member. Returns EXIST if there is a leader, BUSY if a majority is connected

@@ -7,12 +7,10 @@
 
 struct loop;
 
-/*
- * Opens the log, the saved term and vote, and the description of the newest
+/* Opens the log, the saved term and vote, and the description of the newest
  * snapshot. Then starts the raft core and the log's writer. *noted gets the
  * snapshot's description; its index is 0 if there is no snapshot. Returns
- * CORRUPT if the files do not belong together (logged).
- */
+ * CORRUPT if the files do not belong together (logged). */
 RFS_MUST_USE enum rfs_err restart_from_disk(struct loop *loop,
 					    disk_persisted *persisted,
 					    struct snapfile_meta *noted);

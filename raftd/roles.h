@@ -1,5 +1,4 @@
-/*
- * Checks the rules for the members' roles. A data node keeps file data; a
+/* Checks the rules for the members' roles. A data node keeps file data; a
  * witness votes, but normally keeps no file data.
  *
  * Every majority must contain a data node (STORAGE.md N1). An administrator may
@@ -19,12 +18,10 @@
 const char *roles_refusal(const struct raft_membership *membership,
 			  const struct raft_configure *change);
 
-/*
- * An administrator may "excuse" a witness (a voter without file data), so that
+/* An administrator may "excuse" a witness (a voter without file data), so that
  * it counts as a holder of data without having a copy. Returns a witness whose
  * excuse can end, because the data nodes work again, or RAFT_NOBODY. Only the
- * leader calls this.
- */
+ * leader calls this. */
 uint32_t roles_needless_excuse(const struct raft_membership *membership,
 			       const struct raft_view *view, uint32_t self,
 			       int64_t now_raw_ns);

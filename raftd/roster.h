@@ -1,5 +1,4 @@
-/*
- * The roster: the nodes that may talk to this raftd, and how to reach them. It
+/* The roster: the nodes that may talk to this raftd, and how to reach them. It
  * combines four sources, the newest first:
  *
  * 1. A membership that a peer has sent, while it is newer than that of our own
@@ -36,17 +35,13 @@ struct roster {
 	uint32_t voters[RAFT_NODES_MAX];
 	uint32_t voter_count;
 	bool fresh;	/* our disk has no log */
-	/*
-	 * True if this node is one of the first nodes of a new cluster, and may
-	 * not vote yet (core/founding.h).
-	 */
+	/* True if this node is one of the first nodes of a new cluster, and may
+	 * not vote yet (core/founding.h). */
 	bool unfounded;
 	/* the random number that identifies our cluster; 0 if not known */
 	uint64_t lineage;
-	/*
-	 * A list of members that is newer than the one in our own log. The peer
-	 * shown_by has sent it. Its count is 0 if there is no such list.
-	 */
+	/* A list of members that is newer than the one in our own log. The peer
+	 * shown_by has sent it. Its count is 0 if there is no such list. */
 	struct raft_membership shown;
 	uint32_t shown_by;
 };
@@ -55,10 +50,8 @@ struct roster {
  * has the nodes of config. */
 void roster_init(struct roster *roster, const struct config *config);
 
-/*
- * Returns true if the roster is out of date, so that roster_update() must be
- * called.
- */
+/* Returns true if the roster is out of date, so that roster_update() must be
+ * called. */
 bool roster_is_due(const struct roster *roster, const struct raft_view *view,
 		   bool membership_changed);
 void roster_update(struct roster *roster,
@@ -75,16 +68,12 @@ const struct config_node *roster_find(const struct roster *roster, uint32_t id);
 /* Returns the node's name for messages, never NULL. */
 const char *roster_name(const struct roster *roster, uint32_t id);
 
-/*
- * Returns true if this node is a witness: a voter that normally keeps no file
- * data.
- */
+/* Returns true if this node is a witness: a voter that normally keeps no file
+ * data. */
 bool roster_is_witness(const struct roster *roster);
 
-/*
- * Returns true if node `id` is a voter. During a joint membership change, the
- * voters of both the old and the new set count.
- */
+/* Returns true if node `id` is a voter. During a joint membership change, the
+ * voters of both the old and the new set count. */
 bool roster_is_voter(const struct roster *roster, uint32_t id);
 
 /* Encodes a node's description into member->about, as a packed Member

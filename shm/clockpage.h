@@ -1,5 +1,4 @@
-/*
- * The clock page: shared memory from which every process of the node can
+/* The clock page: shared memory from which every process of the node can
  * compute cluster time, with a bound on its error. raftfs-clockpage(5)
  * describes the layout.
  *
@@ -35,32 +34,25 @@
 
 #define CLOCKPAGE_MAGIC     0x52465343u /* "RFSC" */
 #define CLOCKPAGE_VERSION   2u
-/*
- * The low bits of the field `disruptions`, this many, count the breaks in the
+/* The low bits of the field `disruptions`, this many, count the breaks in the
  * clock's guarantee. The bits above them hold the page's generation, which
- * rises with each start of timesyncd.
- */
+ * rises with each start of timesyncd. */
 #define CLOCKPAGE_DISRUPTIONS_BITS 12
 #define CLOCKPAGE_RETRY_MAX 64
 
 enum clock_quality {
 	/* no majority of time sources agrees yet: there is no error bound */
 	CLOCK_UNSYNCED = 0,
-	/*
-	 * The majority of time sources was lost. The error bound still holds,
-	 * and grows.
-	 */
+	/* The majority of time sources was lost. The error bound still holds,
+	 * and grows. */
 	CLOCK_HOLDOVER = 1,
 	CLOCK_SYNCED = 2,
-	/*
-	 * This node's raw clock has jumped or drifted beyond its assumed
-	 * limits, so there is no error bound.
-	 */
+	/* This node's raw clock has jumped or drifted beyond its assumed
+	 * limits, so there is no error bound. */
 	CLOCK_DISRUPTED = 3,
 };
 
-/*
- * Cluster time and its error bound as linear functions of the time stamp
+/* Cluster time and its error bound as linear functions of the time stamp
  * counter (TSC). This is for x86 machines whose kernel clock is the invariant
  * TSC. For a counter reading c >= base, let age = c - base, in cycles. While
  * age < life:
@@ -82,16 +74,12 @@ struct clock_tsc {
 	uint64_t growth;
 	int64_t raw_ns;
 	uint64_t raw_mult;
-	/*
-	 * The largest error of the computed raw time, reached when age equals
-	 * `life`. half_ns and growth already include it.
-	 */
+	/* The largest error of the computed raw time, reached when age equals
+	 * `life`. half_ns and growth already include it. */
 	int64_t error_ns;
-	/*
-	 * The number of bits by which the time stamp counter is shifted left to
+	/* The number of bits by which the time stamp counter is shifted left to
 	 * give the reading c in the formulas above. It is 0 for counters of
-	 * 1.25 GHz and more.
-	 */
+	 * 1.25 GHz and more. */
 	uint64_t shift;
 };
 
@@ -114,8 +102,7 @@ struct clock_utc {
 
 #define CLOCKPAGE_UTC_EPOCH (UINT64_C(1) << 62)
 
-/*
- * A second clock that a clock page publishes beside its main clock. Its fields
+/* A second clock that a clock page publishes beside its main clock. Its fields
  * mean the same as those in struct clock_sample.
  *
  * A node has two clock pages. Programs read the file clock.page. Its second
@@ -145,22 +132,16 @@ enum clock_steering {
 	CLOCK_HOST_BY_CLUSTER = 2,
 };
 
-/*
- * This host's opinion of the date. The cluster weighs the wall clocks of its
- * hosts to choose the date (common/evidence.h).
- */
+/* This host's opinion of the date. The cluster weighs the wall clocks of its
+ * hosts to choose the date (common/evidence.h). */
 struct clock_date {
-	/*
-	 * How far this host's wall clock is trusted, as an enum evidence_worth;
-	 * 0 if unknown.
-	 */
+	/* How far this host's wall clock is trusted, as an enum evidence_worth;
+	 * 0 if unknown. */
 	uint32_t worth;
-	/*
-	 * The host's own opinion of the date, as an offset from raw time. It is
+	/* The host's own opinion of the date, as an offset from raw time. It is
 	 * what the wall clock would show if timesyncd had not steered it. It is
 	 * 0 if timesyncd has not steered the wall clock; read the wall clock
-	 * itself then.
-	 */
+	 * itself then. */
 	int64_t offset_ns;
 	/* Raw time at which somebody last set the wall clock; 0 if nobody has
 	 * in this boot. */
@@ -170,10 +151,8 @@ struct clock_date {
 /* A copy of the published clock, for readers. */
 struct clock_sample {
 	enum clock_quality quality;
-	/*
-	 * Counts the breaks in the clock's guarantee. When it changes,
-	 * everything that relied on earlier readings is void.
-	 */
+	/* Counts the breaks in the clock's guarantee. When it changes,
+	 * everything that relied on earlier readings is void. */
 	uint32_t disruptions;
 	uint64_t epoch;
 	int64_t asof_ns;
@@ -184,28 +163,22 @@ struct clock_sample {
 	int64_t void_after_ns;
 	/* wall clock minus raw clock at asof_ns; for display only */
 	int64_t wall_offset_ns;
-	/*
-	 * The time that the machine had spent suspended (clock_slept_ns()) when
+	/* The time that the machine had spent suspended (clock_slept_ns()) when
 	 * the sample was made; 0 if unknown. A later suspend makes the error
-	 * bound invalid.
-	 */
+	 * bound invalid. */
 	int64_t slept_ns;
-	/*
-	 * The value of vmclock_marker() for which the sample is valid. The
-	 * marker changes when the virtual machine migrates.
-	 */
+	/* The value of vmclock_marker() for which the sample is valid. The
+	 * marker changes when the virtual machine migrates. */
 	uint64_t vm_marker;
 	int64_t part_delay_ns;
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;
 	int64_t part_unslewed_ns;
-	/*
-	 * The proven interval of the true time may be narrower than cluster(t)
+	/* The proven interval of the true time may be narrower than cluster(t)
 	 * -+ bound. Its lower end is low_inset_ns above cluster(t) - bound, and
 	 * its upper end is high_inset_ns below cluster(t) + bound. These
 	 * distances hold at asof_ns, and then grow at the rates in the _ppb
-	 * fields. Writers before 0.4.0 leave 0, which is also correct.
-	 */
+	 * fields. Writers before 0.4.0 leave 0, which is also correct. */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 	struct clock_tsc tsc;
@@ -219,18 +192,14 @@ struct clock_sample {
 	bool has_rival; /* another program also steers the host's clock */
 };
 
-/*
- * The layout of the clock page in shared memory. Its size never changes. A new
+/* The layout of the clock page in shared memory. Its size never changes. A new
  * field normally needs a new CLOCKPAGE_VERSION. The exception is a field that
  * takes reserved bytes and for which 0 is a correct value, because older
- * writers leave 0 there.
- */
+ * writers leave 0 there. */
 struct clockpage {
 	struct page_head head;
-	/*
-	 * offset 64: the cache line with all that a reader needs to compute the
-	 * time and its error bound
-	 */
+	/* offset 64: the cache line with all that a reader needs to compute the
+	 * time and its error bound */
 	_Atomic uint32_t seq;
 	_Atomic uint32_t quality; /* enum clock_quality */
 	_Atomic uint64_t epoch;
@@ -242,12 +211,10 @@ struct clockpage {
 	_Atomic int64_t void_after_ns;
 	_Atomic uint32_t disruptions;
 	_Atomic uint32_t tsc_shift;
-	/*
-	 * offset 128: precomputed ends of the time interval, so that readers
+	/* offset 128: precomputed ends of the time interval, so that readers
 	 * need no division. low_ns and high_ns are offset_ns -+ (bound_ns + 2).
 	 * low_mult and high_mult are the rates drift_ppb -+ growth_ppb in units
-	 * of 2^-64, rounded outwards.
-	 */
+	 * of 2^-64, rounded outwards. */
 	_Atomic int64_t low_ns;
 	_Atomic int64_t high_ns;
 	_Atomic int64_t low_mult;
@@ -256,10 +223,8 @@ struct clockpage {
 	_Atomic int64_t part_dispersion_ns;
 	_Atomic int64_t part_drift_ns;
 	_Atomic int64_t part_unslewed_ns;
-	/*
-	 * offset 192: the fields of struct clock_tsc, in one cache line for
-	 * readers that use the time stamp counter
-	 */
+	/* offset 192: the fields of struct clock_tsc, in one cache line for
+	 * readers that use the time stamp counter */
 	_Atomic uint64_t tsc_base;
 	_Atomic uint64_t tsc_life;
 	_Atomic int64_t tsc_cluster_ns;
@@ -268,10 +233,8 @@ struct clockpage {
 	_Atomic uint64_t tsc_growth;
 	_Atomic int64_t tsc_raw_ns;
 	_Atomic uint64_t tsc_raw_mult;
-	/*
-	 * offset 256: the remaining fields of struct clock_tsc and struct
-	 * clock_sample
-	 */
+	/* offset 256: the remaining fields of struct clock_tsc and struct
+	 * clock_sample */
 	_Atomic int64_t tsc_error_ns;
 	_Atomic int64_t wall_offset_ns;
 	_Atomic int64_t slept_ns;
@@ -339,32 +302,24 @@ RFS_MUST_USE enum rfs_err clockpage_read(const struct clockpage *page,
 /* Publish a sample. Writer process only; one thread; never fails. */
 void clockpage_write(struct clockpage *page, const struct clock_sample *sample);
 
-/*
- * Returns an interval that certainly contains cluster time at the raw clock
+/* Returns an interval that certainly contains cluster time at the raw clock
  * reading raw_ns. The interval is empty (low > high) if the sample has no error
- * bound at that time, or if raw_ns is before sample->asof_ns.
- */
+ * bound at that time, or if raw_ns is before sample->asof_ns. */
 struct interval clock_sample_at(const struct clock_sample *sample,
 				int64_t raw_ns);
 
-/*
- * Like clock_sample_at(), but returns the narrowest interval that is proven.
+/* Like clock_sample_at(), but returns the narrowest interval that is proven.
  * The middle of this interval is not an estimate of the time, and may go back
- * between calls.
- */
+ * between calls. */
 struct interval clock_sample_ends_at(const struct clock_sample *sample,
 				     int64_t raw_ns);
 
-/*
- * Returns a new sample whose main clock is sample->second, the page's second
- * clock. The functions above can then read that clock.
- */
+/* Returns a new sample whose main clock is sample->second, the page's second
+ * clock. The functions above can then read that clock. */
 struct clock_sample clock_sample_second(const struct clock_sample *sample);
 
-/*
- * Sets sample->utc, the relation of cluster time to UTC. `utc` is a sample that
- * describes UTC in the way that `sample` describes cluster time.
- */
+/* Sets sample->utc, the relation of cluster time to UTC. `utc` is a sample that
+ * describes UTC in the way that `sample` describes cluster time. */
 void clock_sample_set_utc(struct clock_sample *sample,
 			  const struct clock_sample *utc);
 

@@ -14,11 +14,9 @@
 /* The offset of the locked byte: the first byte of clockpage.seq. */
 #define CLOCKUSE_AT 64
 
-/*
- * Takes a shared lock on the clock's file, which tells timesyncd that a program
+/* Takes a shared lock on the clock's file, which tells timesyncd that a program
  * uses the clock. A failure is ignored: the clock's error bound is then still
- * correct, but may be wider.
- */
+ * correct, but may be wider. */
 static inline void clockuse_mark(int fd)
 {
 	struct flock lock = {

@@ -1,5 +1,4 @@
-/*
- * The coherence page: shared memory that tells the mounts of a node which parts
+/* The coherence page: shared memory that tells the mounts of a node which parts
  * of the file tree have changed. With it, a mount can reuse a cached answer
  * without asking storaged.
  *
@@ -49,26 +48,20 @@
 struct coherence_page {
 	struct page_head head;
 	/* offset 64 */
-	/*
-	 * The array `marks` reflects all log entries after `begin`, up to this
-	 * index.
-	 */
+	/* The array `marks` reflects all log entries after `begin`, up to this
+	 * index. */
 	_Atomic uint64_t complete;
 	/* Log entries up to this index are not reflected in `marks`. */
 	_Atomic uint64_t begin;
 	/* the Raft term of the log that `marks` describes */
 	_Atomic uint64_t term;
-	/*
-	 * Readers wait on this futex. It is incremented each time that
-	 * `complete` was set.
-	 */
+	/* Readers wait on this futex. It is incremented each time that
+	 * `complete` was set. */
 	_Atomic uint32_t turns;
-	/*
-	 * The following fields give the offset (shift) from the time stamps of
+	/* The following fields give the offset (shift) from the time stamps of
 	 * log entries to the time that users see. The offset holds as of the
 	 * stamp time_asof_ts_ns. If all these fields are 0, there is no offset.
-	 * time_seq is their seqlock.
-	 */
+	 * time_seq is their seqlock. */
 	_Atomic uint32_t time_seq;
 	_Atomic int64_t time_asof_ts_ns;
 	_Atomic int64_t time_shift_ns;
@@ -84,11 +77,9 @@ _Static_assert(sizeof(struct coherence_page) == 4096 + 8 * COHERENCE_MARKS,
 
 /* --- the writer; one thread --- */
 
-/*
- * Makes a new page, which reflects no log entries yet. The page is sealed
+/* Makes a new page, which reflects no log entries yet. The page is sealed
  * against writes by others, so that *fd may be given to readers. The caller
- * owns *fd and *page. Fails with IO (logged).
- */
+ * owns *fd and *page. Fails with IO (logged). */
 RFS_MUST_USE enum rfs_err coherence_create(int *fd,
 					   struct coherence_page **page);
 
@@ -96,41 +87,31 @@ RFS_MUST_USE enum rfs_err coherence_create(int *fd,
  * hash. */
 void coherence_mark(struct coherence_page *page, uint64_t hash, uint64_t index);
 
-/*
- * Declares that coherence_mark() was called for all changes of the entries up
+/* Declares that coherence_mark() was called for all changes of the entries up
  * to `index`, in the log of `term`. If `index` is smaller than before, the
- * later entries were dropped from the log. Wakes coherence_wait().
- */
+ * later entries were dropped from the log. Wakes coherence_wait(). */
 void coherence_complete(struct coherence_page *page, uint64_t term,
 			uint64_t index);
 
-/*
- * Declares that the page does not reflect the changes of entries up to `index`.
- * Readers then cannot reuse answers that they cached before `index`.
- */
+/* Declares that the page does not reflect the changes of entries up to `index`.
+ * Readers then cannot reuse answers that they cached before `index`. */
 void coherence_begin(struct coherence_page *page, uint64_t index);
 
-/*
- * Publishes `time`, the offset from the time stamps of log entries to the time
- * that users see. It holds as of the stamp asof_ts_ns.
- */
+/* Publishes `time`, the offset from the time stamps of log entries to the time
+ * that users see. It holds as of the stamp asof_ts_ns. */
 void coherence_set_time(struct coherence_page *page, struct filetime time,
 			int64_t asof_ts_ns);
 
 /* --- readers; any thread --- */
 
-/*
- * Maps the page read-only; `fd` is borrowed. Returns VERSION if it is not a
- * coherence page of this version, or IO.
- */
+/* Maps the page read-only; `fd` is borrowed. Returns VERSION if it is not a
+ * coherence page of this version, or IO. */
 RFS_MUST_USE enum rfs_err coherence_map(int fd,
 					const struct coherence_page **page);
 void coherence_unmap(const struct coherence_page *page); /* may be NULL */
 
-/*
- * Returns true if the page reflects the changes of all entries up to `index`,
- * in the log of `term`.
- */
+/* Returns true if the page reflects the changes of all entries up to `index`,
+ * in the log of `term`. */
 bool coherence_covers(const struct coherence_page *page, uint64_t term,
 		      uint64_t index);
 
@@ -139,11 +120,9 @@ bool coherence_covers(const struct coherence_page *page, uint64_t term,
 bool coherence_same(const struct coherence_page *page, uint64_t hash,
 		    uint64_t since);
 
-/*
- * Converts cluster_ns from the time scale of the log entries' stamps into the
+/* Converts cluster_ns from the time scale of the log entries' stamps into the
  * time that users see, as in a file's mtime. Returns 0 while the writer is
- * changing the page's time fields.
- */
+ * changing the page's time fields. */
 int64_t coherence_file_ns(const struct coherence_page *page,
 			  int64_t cluster_ns);
 

@@ -1,5 +1,4 @@
-/*
- * The consensus page: shared memory in which raftd publishes its Raft state. It
+/* The consensus page: shared memory in which raftd publishes its Raft state. It
  * says who leads, how far the log is committed, and until when this node has a
  * lease to answer reads by itself.
  *
@@ -45,11 +44,9 @@
 #define CONSPAGE_VERSION   3u
 #define CONSPAGE_RETRY_MAX 64
 
-/*
- * Bits of conspage.hints, which stand for has_clients and catching_up of struct
+/* Bits of conspage.hints, which stand for has_clients and catching_up of struct
  * cons_sample. Older readers treat any nonzero value as CONSPAGE_HINT_CLIENTS.
- * That is harmless: they only poll the time more often.
- */
+ * That is harmless: they only poll the time more often. */
 #define CONSPAGE_HINT_CLIENTS	  1u
 #define CONSPAGE_HINT_CATCHING_UP 2u
 
@@ -74,46 +71,34 @@ struct cons_sample {
 	/* On a leader, the end of its log. On other nodes, the last entry that
 	 * is known to agree with the leader's log. */
 	uint64_t last_index;
-	/*
-	 * A new leader may have entries of earlier leaders, and not know yet
+	/* A new leader may have entries of earlier leaders, and not know yet
 	 * whether they are committed. This is the index of the last such entry,
-	 * so it is above commit_index. 0 if there is no such entry.
-	 */
+	 * so it is above commit_index. 0 if there is no such entry. */
 	uint64_t limbo_index;
 	int64_t lease_ns; /* the duration of leases in force at commit_index */
-	/*
-	 * The epoch of the cluster's internal time scale: a period in which one
-	 * node's raw clock defines that scale. 0 before the first epoch.
-	 */
+	/* The epoch of the cluster's internal time scale: a period in which one
+	 * node's raw clock defines that scale. 0 before the first epoch. */
 	uint64_t epoch;
-	/*
-	 * Leader only: the instant at which the epoch began, on the leader's
+	/* Leader only: the instant at which the epoch began, on the leader's
 	 * raw clock and on the cluster's internal time scale. From this pair,
-	 * the leader's timesyncd computes the time that it publishes.
-	 */
+	 * the leader's timesyncd computes the time that it publishes. */
 	int64_t epoch_raw_ns;
 	int64_t epoch_ts_ns;
-	/*
-	 * Leader only. After the whole cluster was down, the new epoch begins
+	/* Leader only. After the whole cluster was down, the new epoch begins
 	 * at a later time, to account for the downtime. This is the added time,
-	 * which is a guess from the wall clocks.
-	 */
+	 * which is a guess from the wall clocks. */
 	int64_t epoch_guessed_ns;
 	uint64_t incarnation; /* identifies this run of raftd */
 	/* Clients were active recently, so timesyncd polls faster. */
 	bool has_clients;
-	/*
-	 * The bytes per second that this node may add to the log (struct
+	/* The bytes per second that this node may add to the log (struct
 	 * raft_budget). The limit lets a witness, a member without file data,
 	 * receive the log in time over a slow link. Below 2^31; 0 means no
-	 * limit.
-	 */
+	 * limit. */
 	uint32_t budget_bytes_per_sec;
 	bool budget_slows_writers;
-	/*
-	 * True if commits are delayed because the nodes needed for a majority
-	 * are behind, but are making progress.
-	 */
+	/* True if commits are delayed because the nodes needed for a majority
+	 * are behind, but are making progress. */
 	bool catching_up;
 };
 
@@ -153,16 +138,13 @@ _Static_assert(offsetof(struct conspage, limbo_index) == 152, "layout v3");
 _Static_assert(offsetof(struct conspage, lease_ns) == 160, "layout v3");
 _Static_assert(offsetof(struct conspage, lease_slept_ns) == 168, "layout v3");
 
-/*
- * Copies one consistent sample out of the page, with the errors of
+/* Copies one consistent sample out of the page, with the errors of
  * clockpage_read(). Also returns RFS_ERR_STALE if the page is revoked or
- * superseded: its writer is gone, and nothing in the page may be relied on.
- */
+ * superseded: its writer is gone, and nothing in the page may be relied on. */
 RFS_MUST_USE enum rfs_err conspage_read(const struct conspage *page,
 					struct cons_sample *sample);
 
-/*
- * Returns the last log entry that a read must take into account if it relies on
+/* Returns the last log entry that a read must take into account if it relies on
  * the lease in `sample`.
  *
  * On the leader, this is the last committed entry. But a new leader may still
@@ -182,17 +164,13 @@ static inline uint64_t conspage_read_index(const struct cons_sample *sample)
 		       sample->commit_index;
 }
 
-/*
- * Publishes a sample. Only one thread of the writer process may call it. It
- * never fails.
- */
+/* Publishes a sample. Only one thread of the writer process may call it. It
+ * never fails. */
 void conspage_write(struct conspage *page, const struct cons_sample *sample);
 
-/*
- * Marks the page as invalid, because raftd has died. Only the supervisor calls
+/* Marks the page as invalid, because raftd has died. Only the supervisor calls
  * it, after waitpid() has returned raftd's pid, when no thread of raftd can run
- * any more.
- */
+ * any more. */
 void conspage_revoke(struct conspage *page);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * A shared page: a sealed memfd with one writing process and any number of
+/* A shared page: a sealed memfd with one writing process and any number of
  * readers.
  *
  * The supervisor creates a new page each time that it starts the writer, with
@@ -30,10 +29,8 @@
 struct page_head {
 	uint32_t magic;
 	uint32_t version;
-	/*
-	 * 1, 2, ...: counts the pages of this kind, one for each start of the
-	 * writer
-	 */
+	/* 1, 2, ...: counts the pages of this kind, one for each start of the
+	 * writer */
 	uint64_t generation;
 	_Atomic uint32_t superseded;	  /* 1: a newer generation exists */
 	/* 1 once the writer has died and the supervisor has reaped it */
@@ -65,19 +62,15 @@ RFS_MUST_USE enum rfs_err page_map_writer(int fd, uint32_t magic,
 RFS_MUST_USE enum rfs_err page_seal(int fd);
 bool page_is_sealed(int fd);
 
-/*
- * Maps a page read-only. `fd` is a memfd, or a file from page_create_file(); it
- * is borrowed. Returns VERSION for another kind of page, layout or size.
- */
+/* Maps a page read-only. `fd` is a memfd, or a file from page_create_file(); it
+ * is borrowed. Returns VERSION for another kind of page, layout or size. */
 RFS_MUST_USE enum rfs_err page_map_reader(int fd, uint32_t magic,
 					  uint32_t version, const void **map);
 
-/*
- * Creates a page in a named file with mode 0644, for programs that were not
+/* Creates a page in a named file with mode 0644, for programs that were not
  * given the memfd. Replaces `path` atomically, and then marks the old file's
  * page as superseded. *map is a writable mapping, which the caller must
- * page_unmap(). Fails with IO (logged).
- */
+ * page_unmap(). Fails with IO (logged). */
 RFS_MUST_USE enum rfs_err page_create_file(const char *path, uint32_t magic,
 					   uint32_t version,
 					   uint64_t generation, void **map);

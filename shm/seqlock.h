@@ -1,5 +1,4 @@
-/*
- * The seqlock by which all shared memory pages are written and read.
+/* The seqlock by which all shared memory pages are written and read.
  *
  * The sequence number is odd while the writer changes the fields. Every field
  * is its own atomic, stored with release and loaded with acquire. This orders

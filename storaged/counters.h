@@ -8,11 +8,9 @@ struct counters {
 	uint64_t reads_by_lease;
 	uint64_t reads_by_raftd;
 	uint64_t writes;
-	/*
-	 * Writes whose data was kept out of the log, and writes that were
+	/* Writes whose data was kept out of the log, and writes that were
 	 * delayed. Both happen so that a witness, a voting node without file
-	 * data, can keep up with the log (N10).
-	 */
+	 * data, can keep up with the log (N10). */
 	uint64_t writes_diverted, writes_slowed;
 	uint64_t chunks_fetched;
 	uint64_t chunks_bad;

@@ -1,5 +1,4 @@
-/*
- * Runs storaged's periodic tasks, once a second.
+/* Runs storaged's periodic tasks, once a second.
  *
  * It watches the free disk space, and detects when the node has caught up with
  * the log after its start. It ends client sessions and grants of chunk ids that
@@ -32,11 +31,9 @@ struct housekeeping_deps {
 };
 
 struct housekeeping_events {
-	/*
-	 * Called when this node has applied every change that the cluster
+	/* Called when this node has applied every change that the cluster
 	 * acknowledged before storaged started, or before the last
-	 * housekeeping_restart().
-	 */
+	 * housekeeping_restart(). */
 	void (*caught_up)(void *ctx);
 	/* Called once a second, for the tasks of other modules. */
 	void (*tick)(void *ctx, bool leads);
@@ -47,11 +44,9 @@ struct housekeeping *housekeeping_new(const struct housekeeping_deps *deps,
 				      void *ctx);
 void housekeeping_free(struct housekeeping *housekeeping);
 
-/*
- * Call it when a snapshot has replaced the state. As after a start, the node
+/* Call it when a snapshot has replaced the state. As after a start, the node
  * then catches up with the log, deletes unused chunks and fetches missing
- * chunks.
- */
+ * chunks. */
 void housekeeping_restart(struct housekeeping *housekeeping);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Computes the reserve: the free space that file data must leave on each disk
- * of a node. No call blocks for longer than statfs(2).
- */
+/* Computes the reserve: the free space that file data must leave on each disk
+ * of a node. No call blocks for longer than statfs(2). */
 #ifndef RAFTFS_STORAGED_RESERVE_H
 #define RAFTFS_STORAGED_RESERVE_H
 
@@ -17,16 +15,12 @@ struct reserve {
 	/* free space that file data can use (disk_free_bytes()) */
 	uint64_t free_bytes;
 	uint64_t option_bytes; /* storage.reserve, as it applies to this disk */
-	/*
-	 * The free space that file data must leave on this disk. It is
+	/* The free space that file data must leave on this disk. It is
 	 * option_bytes, or more if the next full snapshot of the state needs
-	 * more room (rule D9).
-	 */
+	 * more room (rule D9). */
 	uint64_t bytes;
-	/*
-	 * The part of the reserve that is added because the disk has a
-	 * copy-on-write file system (rule D25).
-	 */
+	/* The part of the reserve that is added because the disk has a
+	 * copy-on-write file system (rule D25). */
 	uint64_t extra_bytes;
 	uint64_t room_bytes; /* free space beyond the reserve */
 };

@@ -1,5 +1,4 @@
-/*
- * What nearly every module of storaged needs: the event loop, the
+/* What nearly every module of storaged needs: the event loop, the
  * configuration, the shared-memory pages of raftd and timesyncd, and a way to
  * report a fatal error.
  *
@@ -23,21 +22,17 @@
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 
-/*
- * How long storaged waits for one attempt of an operation that has no time
- * limit of its own.
- */
+/* How long storaged waits for one attempt of an operation that has no time
+ * limit of its own. */
 #define STORAGED_PATIENCE_NS (12 * INT64_C(1000000000))
 
 struct runtime {
 	struct ev_loop *loop;
 	const struct config *config; /* a reload changes it in place */
-	/*
-	 * The shared-memory pages that raftd (`cons`) and timesyncd (`clock`)
+	/* The shared-memory pages that raftd (`cons`) and timesyncd (`clock`)
 	 * write. The supervisor may replace a page at any time, so these point
 	 * to the variables that hold the current pages. Those variables may be
-	 * NULL.
-	 */
+	 * NULL. */
 	const struct conspage *const *cons;
 	const struct clockpage *const *clock;
 	/* points to the random number that identifies the cluster to clients */
@@ -59,10 +54,8 @@ static inline uint32_t runtime_self(const struct runtime *rt)
 	return config_self(rt->config)->id;
 }
 
-/*
- * These read the shared-memory page of raftd (cons) or of timesyncd (clock).
- * They return false if the page does not exist, or if its writer is gone.
- */
+/* These read the shared-memory page of raftd (cons) or of timesyncd (clock).
+ * They return false if the page does not exist, or if its writer is gone. */
 static inline bool runtime_read_cons(const struct runtime *rt,
 				     struct cons_sample *sample)
 {
@@ -88,10 +81,8 @@ static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
 	return cons.leader;
 }
 
-/*
- * Returns true if raftd reports that commits are slow only because a majority
- * of the nodes is catching up with the log (rule U-11).
- */
+/* Returns true if raftd reports that commits are slow only because a majority
+ * of the nodes is catching up with the log (rule U-11). */
 static inline bool runtime_is_catching_up(const struct runtime *rt)
 {
 	struct cons_sample cons;
@@ -99,10 +90,8 @@ static inline bool runtime_is_catching_up(const struct runtime *rt)
 	return runtime_read_cons(rt, &cons) && cons.catching_up;
 }
 
-/*
- * On the leader, returns the timestamp that a log entry would get now. On other
- * nodes, returns last_ts_ns, which must be the timestamp of the last entry.
- */
+/* On the leader, returns the timestamp that a log entry would get now. On other
+ * nodes, returns last_ts_ns, which must be the timestamp of the last entry. */
 static inline int64_t runtime_log_now_ns(const struct runtime *rt,
 					 int64_t last_ts_ns)
 {

@@ -1,7 +1,5 @@
-/*
- * Answers the requests that another node's storaged has sent through the raftd
- * of both nodes, because the direct connection is blocked (log/relay.h).
- */
+/* Answers the requests that another node's storaged has sent through the raftd
+ * of both nodes, because the direct connection is blocked (log/relay.h). */
 #ifndef RAFTFS_STORAGED_SERVE_RELAY_H
 #define RAFTFS_STORAGED_SERVE_RELAY_H
 

@@ -58,22 +58,16 @@ struct storaged {
 	struct config config;
 	struct node_key key;
 
-	/*
-	 * Shared-memory pages that raftd (`cons`) and timesyncd (`clock`)
+	/* Shared-memory pages that raftd (`cons`) and timesyncd (`clock`)
 	 * write. The supervisor sends them, and may replace them at any time.
-	 * They may be NULL.
-	 */
+	 * They may be NULL. */
 	const struct conspage *cons;
 	const struct clockpage *clock;
-	/*
-	 * The shared page by which storaged tells timesyncd the offset from the
-	 * cluster's internal time to the time that users see.
-	 */
+	/* The shared page by which storaged tells timesyncd the offset from the
+	 * cluster's internal time to the time that users see. */
 	struct shiftpage *shift;
-	/*
-	 * The descriptors of `cons` and `clock`, which storaged passes on to
-	 * mounts; 0 while the page is absent.
-	 */
+	/* The descriptors of `cons` and `clock`, which storaged passes on to
+	 * mounts; 0 while the page is absent. */
 	int cons_fd;
 	int clock_fd;
 
@@ -82,25 +76,19 @@ struct storaged {
 	struct members members; /* changed by cluster_set_members() alone */
 	struct counters counters;
 	struct stall stall;
-	/*
-	 * Free space is below the amount that must be kept free. housekeeping.h
-	 * sets this flag.
-	 */
+	/* Free space is below the amount that must be kept free. housekeeping.h
+	 * sets this flag. */
 	bool disk_full;
 	bool restoring; /* the state is being replaced: no copy, scan or
 			 * proposal may begin */
-	/*
-	 * The state is unusable, so storaged exits without recording a clean
-	 * stop.
-	 */
+	/* The state is unusable, so storaged exits without recording a clean
+	 * stop. */
 	bool failed;
 
 	struct work_pool *pool;
-	/*
-	 * Worker threads for work on the log and the state. It equals `pool`
+	/* Worker threads for work on the log and the state. It equals `pool`
 	 * unless a chunk_dir is configured. Then it is separate, so that this
-	 * work never waits for the disk of chunk_dir.
-	 */
+	 * work never waits for the disk of chunk_dir. */
 	struct work_pool *state_pool;
 	struct chunk_disk *chunk_disk;
 	struct packs *packs;
@@ -155,10 +143,8 @@ struct storaged {
 	struct joins *joins;
 
 	/* The modules for the S3 object store. */
-	/*
-	 * An id of the place where this node's data lies (bucket/host_id.h). It
-	 * differs in a copy of the cluster.
-	 */
+	/* An id of the place where this node's data lies (bucket/host_id.h). It
+	 * differs in a copy of the cluster. */
 	uint64_t home;
 	struct objects_deps objects;
 	struct backlog_wait backlog_wait;

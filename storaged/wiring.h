@@ -15,28 +15,20 @@ extern const struct checkpoint_events wiring_checkpoint;
 extern const struct cluster_events wiring_cluster;
 extern const struct housekeeping_events wiring_housekeeping;
 
-/*
- * Stops storaged because its state is unusable. It is the callback
- * runtime.on_fail.
- */
+/* Stops storaged because its state is unusable. It is the callback
+ * runtime.on_fail. */
 void wiring_fail(void *ctx, enum rfs_err why);
 
-/*
- * Tells the modules that a snapshot has replaced the state. It is the callback
- * restore_deps.restored.
- */
+/* Tells the modules that a snapshot has replaced the state. It is the callback
+ * restore_deps.restored. */
 void wiring_restored(void *ctx, const struct id_spans *changed);
 
-/*
- * If the list of admitted remote clients has changed, tells all modules that
- * depend on it.
- */
+/* If the list of admitted remote clients has changed, tells all modules that
+ * depend on it. */
 void wiring_follow_clients(struct storaged *s);
 
-/*
- * Called when the last log entry of a second is applied, at which point nodes
- * can compare their states. It is the callback applier_deps.second_ended.
- */
+/* Called when the last log entry of a second is applied, at which point nodes
+ * can compare their states. It is the callback applier_deps.second_ended. */
 void wiring_second_ended(void *ctx);
 
 #endif

@@ -7,28 +7,22 @@
 /* Give one event to the child's state machine, and carry out its effects. */
 void children_step(struct child *child, enum supervise_event event);
 
-/*
- * Checks whether the children with a late heartbeat are busy or stuck. Also
+/* Checks whether the children with a late heartbeat are busy or stuck. Also
  * reports when a child that failed repeatedly has become stable. Call it every
- * RUNNING_PULSE_NS, and before a SUPERVISE_EV_TICK.
- */
+ * RUNNING_PULSE_NS, and before a SUPERVISE_EV_TICK. */
 void children_look(struct supervisor *supervisor);
 
 /* While the node stops: stop the next child in order. Ends the loop when none
  * is left. */
 void children_stop_next(struct supervisor *supervisor);
 
-/*
- * Copies the limits for restarting and stopping children from
- * supervisor->config into supervisor->policy.
- */
+/* Copies the limits for restarting and stopping children from
+ * supervisor->config into supervisor->policy. */
 void children_set_policy(struct supervisor *supervisor);
 
-/*
- * Sends READY=1 to the init system, once. The host's boot waits for this
+/* Sends READY=1 to the init system, once. The host's boot waits for this
  * message, so the supervisor sends it even if the daemons are slow or cannot
- * start.
- */
+ * start. */
 void children_end_start(struct supervisor *supervisor);
 
 /* Send the children's states to the init system; log a change of health. */
@@ -40,11 +34,9 @@ void children_tell_health(struct supervisor *supervisor);
 RFS_MUST_USE enum rfs_err children_configure(struct supervisor *supervisor,
 					     const struct config *fresh);
 
-/*
- * Sends the children the addresses to which the configured host names resolve.
+/* Sends the children the addresses to which the configured host names resolve.
  * The children are restarted if this node must listen at another address as a
- * result.
- */
+ * result. */
 void children_follow_names(struct supervisor *supervisor);
 
 #endif

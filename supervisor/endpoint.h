@@ -17,30 +17,24 @@
 
 struct endpoint_choices {
 	const struct config_node *logged;
-	/*
-	 * The address and ports at which the daemons listen now; NULL while
-	 * they do not run.
-	 */
+	/* The address and ports at which the daemons listen now; NULL while
+	 * they do not run. */
 	const struct config_node *in_use;
 	const struct config_node *written;
 };
 
-/*
- * Returns the first of `logged`, `in_use` and `written` whose address and ports
+/* Returns the first of `logged`, `in_use` and `written` whose address and ports
  * this host can bind. If it can bind none, returns `in_use`, or `logged` if
  * that is NULL. Without `in_use` it may block for 2 s, until killed daemons
- * have closed their ports.
- */
+ * have closed their ports. */
 const struct config_node *
 endpoint_choose(const struct endpoint_choices *choices);
 
-/*
- * Sets this node's address and ports in *config to those of `endpoint`. A peer
+/* Sets this node's address and ports in *config to those of `endpoint`. A peer
  * may still have that same address and port in *config. The peers must then
  * have moved too, so their addresses are taken from `written`, the content of
  * raftfs.conf. Returns false, and leaves *config unchanged, if two nodes would
- * still share a port.
- */
+ * still share a port. */
 bool endpoint_apply(struct config *config, const struct config_node *endpoint,
 		    const struct config *written);
 
@@ -59,10 +53,8 @@ const char *endpoint_text(const struct config_node *node,
 
 #define ENDPOINT_ADVICE_BYTES (2 * ENDPOINT_TEXT_BYTES + 320)
 
-/*
- * Writes a message for the operator that says how the endpoints in `choices`
- * differ, and what to do. The text is "" if they agree.
- */
+/* Writes a message for the operator that says how the endpoints in `choices`
+ * differ, and what to do. The text is "" if they agree. */
 void endpoint_advise(const struct endpoint_choices *choices,
 		     const struct config_node *chosen,
 		     char text[ENDPOINT_ADVICE_BYTES]);

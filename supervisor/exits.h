@@ -10,20 +10,16 @@
 #define EXITS_ERROR_BYTES 300
 #define EXITS_TEXT_BYTES  96
 
-/*
- * The latest two errors that a process has logged, the older one first. Two are
- * kept because the last error is often only a consequence of the one before.
- */
+/* The latest two errors that a process has logged, the older one first. Two are
+ * kept because the last error is often only a consequence of the one before. */
 struct exits_errors {
 	char line[2][EXITS_LINE_BYTES];
 	int64_t raw_ns[2];
 };
 
-/*
- * Reads into *errors the error lines that a child has copied to its socket to
+/* Reads into *errors the error lines that a child has copied to its socket to
  * the supervisor (log_copy_errors()). Never blocks. Returns false if no more
- * errors can come.
- */
+ * errors can come. */
 bool exits_read_errors(struct exits_errors *errors, int channel_fd);
 
 /* Joins the errors of the last ten seconds into `text`, which is "" if there

@@ -1,5 +1,4 @@
-/*
- * Lets the sender of a SIGHUP learn whether the supervisor has put the reloaded
+/* Lets the sender of a SIGHUP learn whether the supervisor has put the reloaded
  * configuration in force.
  *
  * A process that sends SIGHUP by sigqueue(3) gets the answer as a signal. It
@@ -27,10 +26,8 @@ enum hangup_outcome {
  * reason and returns -1. */
 int hangup_open(void);
 
-/*
- * Reads one SIGHUP from `fd`, and returns false if none is pending. Sets *asker
- * to the sender's pid, or to 0 if the sender wants no answer.
- */
+/* Reads one SIGHUP from `fd`, and returns false if none is pending. Sets *asker
+ * to the sender's pid, or to 0 if the sender wants no answer. */
 bool hangup_receive(int fd, pid_t *asker);
 void hangup_answer(pid_t asker, enum hangup_outcome outcome);
 

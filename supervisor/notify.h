@@ -26,10 +26,8 @@ struct notify {
 	uint64_t members_index;
 	/* From "X_LOOKUP=": a host name to look up. "" if absent. */
 	char lookup[HOST_BYTES];
-	/*
-	 * From "X_CONFIG=3": the serial number of the configuration that the
-	 * child has last handled. 0 if absent.
-	 */
+	/* From "X_CONFIG=3": the serial number of the configuration that the
+	 * child has last handled. 0 if absent. */
 	uint64_t config_generation;
 	/* From "X_FAULT=": why the child cannot apply that configuration. "" if
 	 * it has applied it. */
@@ -42,18 +40,14 @@ struct notify {
 	char refused[NOTIFY_STATUS_MAX];
 };
 
-/*
- * Returns a non-blocking socket that is bound to `path`. The socket file is
+/* Returns a non-blocking socket that is bound to `path`. The socket file is
  * given to `user`, unless that is "". On failure, logs the reason and returns
- * -1.
- */
+ * -1. */
 int notify_listen(const char *path, const char *user);
 
-/*
- * Receives and parses one datagram from the socket. Returns BUSY if no datagram
+/* Receives and parses one datagram from the socket. Returns BUSY if no datagram
  * waits. Returns INVALID if a datagram was dropped, because it had no
- * credentials or was too long.
- */
+ * credentials or was too long. */
 RFS_MUST_USE enum rfs_err notify_receive(int fd, struct notify *notify);
 
 /* Parses the text of one datagram, for notify_receive() and tests. */

@@ -1,5 +1,4 @@
-/*
- * The shared-memory pages that one child writes and others read. Each start of
+/* The shared-memory pages that one child writes and others read. Each start of
  * a page's writer makes a new page, the next "generation".
  *
  * pages_renew() makes the new page. The caller sends it to the children. Only
@@ -22,10 +21,8 @@ struct page_slot {
 	int fd;	       /* for the page's writer, or -1 */
 	int reader_fd; /* read-only, for the readers, or -1 */
 	void *map;     /* the supervisor's mapping, or NULL */
-	/*
-	 * The supervisor's mapping of the previous page, until
-	 * pages_supersede(); otherwise NULL.
-	 */
+	/* The supervisor's mapping of the previous page, until
+	 * pages_supersede(); otherwise NULL. */
 	void *previous;
 };
 
@@ -34,16 +31,12 @@ void pages_init_cons(struct page_slot *slot);
 void pages_init_shift(struct page_slot *slot);
 void pages_fini(struct page_slot *slot);
 
-/*
- * Makes a new page, which replaces the present one in *slot. After IO (logged),
- * the old page stays.
- */
+/* Makes a new page, which replaces the present one in *slot. After IO (logged),
+ * the old page stays. */
 RFS_MUST_USE enum rfs_err pages_renew(struct page_slot *slot);
 
-/*
- * Marks the page that pages_renew() has replaced as superseded, so that its
- * readers switch to the new page, and unmaps it.
- */
+/* Marks the page that pages_renew() has replaced as superseded, so that its
+ * readers switch to the new page, and unmaps it. */
 void pages_supersede(struct page_slot *slot);
 
 /* Call it when the writer reports that it is ready. If the writer has not
@@ -54,12 +47,10 @@ void pages_check_sealed(const struct page_slot *slot);
  * consensus page may be relied on. */
 void pages_revoke_lease(struct page_slot *cons);
 
-/*
- * Reads two values from the page of a dead raftd, after pages_revoke_lease().
+/* Reads two values from the page of a dead raftd, after pages_revoke_lease().
  * *incarnation identifies that run of raftd. *term_led is the term that it led
  * when it died. *term_led is 0 if raftd did not lead, or died while writing the
- * page.
- */
+ * page. */
 void pages_last_words(const struct page_slot *cons, uint64_t *incarnation,
 		      uint64_t *term_led);
 

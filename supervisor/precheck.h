@@ -6,8 +6,7 @@
 
 #include "common/config/config.h"
 
-/*
- * Returns true if a node with this configuration can start. It needs real keys,
+/* Returns true if a node with this configuration can start. It needs real keys,
  * a readable key file that belongs to this node, an existing user, and an
  * address and ports that can be bound (endpoint.h). Ports are not checked while
  * the node runs. Every fault is printed on stderr.
@@ -20,12 +19,10 @@ bool precheck(const struct config *config, bool address_may_come);
 /* A part of precheck(): returns true if data_dir and run_dir can be written. */
 bool precheck_dirs(const struct config *config);
 
-/*
- * Returns true if the optional services raftfs-grpc and raftfs-objectd pass
+/* Returns true if the optional services raftfs-grpc and raftfs-objectd pass
  * their own checks of the files that they read. A service that is turned off is
  * not checked. This is separate from precheck(), because a node can start
- * without these services.
- */
+ * without these services. */
 bool precheck_optional(const struct config *config);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Runs the program that loads the eBPF probes. The probes only observe; the
- * node works the same without them.
- */
+/* Runs the program that loads the eBPF probes. The probes only observe; the
+ * node works the same without them. */
 #ifndef RAFTFS_SUPERVISOR_PROBES_H
 #define RAFTFS_SUPERVISOR_PROBES_H
 

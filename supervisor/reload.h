@@ -13,10 +13,8 @@
 /* After this call, SIGHUP starts a reload. */
 void reload_watch(struct supervisor *supervisor);
 
-/*
- * Call it for each sd_notify message of a child. It notes whether the child has
- * applied the reloaded configuration.
- */
+/* Call it for each sd_notify message of a child. It notes whether the child has
+ * applied the reloaded configuration. */
 void reload_hear(struct child *child, const struct notify *notify);
 
 #endif

@@ -22,10 +22,8 @@ struct spawn {
 	uint64_t capabilities;
 	const char *notify_path; /* the child's NOTIFY_SOCKET, or NULL */
 	int64_t watchdog_ns;	 /* sets the child's WATCHDOG_USEC, unless 0 */
-	/*
-	 * The child's end of its socket to the supervisor. It becomes
-	 * descriptor 3 (HANDOUT_FD); -1 for none.
-	 */
+	/* The child's end of its socket to the supervisor. It becomes
+	 * descriptor 3 (HANDOUT_FD); -1 for none. */
 	int channel_fd;
 	/* The cgroup directory in which the child starts; -1 keeps the
 	 * supervisor's cgroup. */

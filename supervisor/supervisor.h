@@ -26,10 +26,8 @@ struct child {
 	struct supervise life;
 	pid_t pid;			/* 0 while there is no process */
 	int pidfd;			/* -1 while there is no process */
-	/*
-	 * The supervisor's end of the socket over which it sends the child file
-	 * descriptors, or -1.
-	 */
+	/* The supervisor's end of the socket over which it sends the child file
+	 * descriptors, or -1. */
 	int channel_fd;
 	ev_io exited;			/* watches pidfd */
 	char status[NOTIFY_STATUS_MAX]; /* the child's own STATUS= line */
@@ -41,11 +39,9 @@ struct child {
 	struct exits_errors errors;	/* logged by the present process */
 	/* Why the supervisor aborted or killed the process, or NULL. */
 	const char *signalled_for;
-	/*
-	 * The child's heartbeat is late, but the child is busy and so is not
+	/* The child's heartbeat is late, but the child is busy and so is not
 	 * killed yet. The flag says that the supervisor has already logged
-	 * this.
-	 */
+	 * this. */
 	bool is_spared;
 	/* The supervisor last reported this child as failing repeatedly. */
 	bool is_unstable;
@@ -54,20 +50,16 @@ struct child {
 	char last_exit[EXITS_TEXT_BYTES];
 	char last_error[EXITS_ERROR_BYTES];
 	int64_t started_raw_ns;		/* when the present process started */
-	/*
-	 * The serial number of the resolved host addresses that the child has
-	 * last received.
-	 */
+	/* The serial number of the resolved host addresses that the child has
+	 * last received. */
 	uint64_t names_generation;
 };
 
 struct supervisor {
 	struct ev_loop *loop;
 	struct config config;  /* the configuration in force */
-	/*
-	 * the configuration as raftfs.conf has it, without the members from
-	 * members.conf
-	 */
+	/* the configuration as raftfs.conf has it, without the members from
+	 * members.conf */
 	struct config written;
 	/* this node's key; it signs the notices to peers that raftd has died */
 	struct node_key key;
@@ -80,16 +72,12 @@ struct supervisor {
 	char members_warning[160];
 	/* this node's entry in members.conf, with its address and ports */
 	struct config_node logged;
-	/*
-	 * The text of the last logged warning about this node's address and
+	/* The text of the last logged warning about this node's address and
 	 * ports. Such a warning says that raftfs.conf, members.conf and the
-	 * running daemons disagree about them.
-	 */
+	 * running daemons disagree about them. */
 	char endpoint_advice[ENDPOINT_ADVICE_BYTES];
-	/*
-	 * A warning that the daemons listen at an address that this host does
-	 * not have, or "".
-	 */
+	/* A warning that the daemons listen at an address that this host does
+	 * not have, or "". */
 	char address_warning[112];
 	ev_timer endpoint_check;
 	char reload_warning[512]; /* why the last reload was refused, or "" */
@@ -108,17 +96,13 @@ struct supervisor {
 	enum order_health health; /* the node's health as it was last logged */
 	int64_t started_ns;
 
-	/*
-	 * The clock for the children's time limits. It does not count time in
-	 * which the whole node was paused.
-	 */
+	/* The clock for the children's time limits. It does not count time in
+	 * which the whole node was paused. */
 	struct running running;
 	ev_timer pulse;		/* reads `running` every RUNNING_PULSE_NS */
 	ev_timer deadline; /* fires at the earliest deadline of a child */
-	/*
-	 * sends READY=1 to the init system if the children take too long to
-	 * start
-	 */
+	/* sends READY=1 to the init system if the children take too long to
+	 * start */
 	ev_timer start_limit;
 	ev_io notified;
 	bool handed_vmclock;
@@ -130,10 +114,8 @@ struct supervisor {
 	/* Only if the supervisor is process 1: reaps orphaned processes. */
 	ev_signal child_died;
 
-	/*
-	 * The fields below describe raftfs-bpf, a short-lived process that
-	 * loads the eBPF probes.
-	 */
+	/* The fields below describe raftfs-bpf, a short-lived process that
+	 * loads the eBPF probes. */
 	ev_io probes_exited;
 	/* raftfs-bpf was started, so pinned eBPF objects may exist */
 	bool probes_asked;
@@ -141,10 +123,8 @@ struct supervisor {
 	pid_t probes_pid;  /* 0 while the loader does not run */
 	int probes_pidfd;
 	char probes_warning[160];
-	/*
-	 * Descriptor of the eBPF map with TCP round-trip times, for timesyncd;
-	 * -1 if that probe is not loaded.
-	 */
+	/* Descriptor of the eBPF map with TCP round-trip times, for timesyncd;
+	 * -1 if that probe is not loaded. */
 	int paths_fd;
 };
 
@@ -166,8 +146,7 @@ int supervisor_run(const struct config *config, const struct node_key *key,
 bool supervisor_wants(const struct supervisor *supervisor,
 		      enum order_child which);
 
-/*
- * Answers a request of the raftfs command on the supervisor's control socket.
+/* Answers a request of the raftfs command on the supervisor's control socket.
  */
 enum rfs_err supervisor_answer(void *ctx,
 			       const DistributedFs__ControlRequest *request,

@@ -41,10 +41,8 @@ struct daemon {
 	/* The instance of the clock core that has all sources: layers.utc, or
 	 * else layers.timeline. */
 	struct timesync *timesync;
-	/*
-	 * The instance that keeps the cluster's internal time. On a node it is
-	 * layers.timeline; on a follower it is the one from tierline_new().
-	 */
+	/* The instance that keeps the cluster's internal time. On a node it is
+	 * layers.timeline; on a follower it is the one from tierline_new(). */
 	struct timesync *timeline;
 	struct ordering ordering;
 	struct peers *peers;
@@ -67,10 +65,8 @@ struct daemon {
 	/* The last reading of the raw, wall and boot clocks together. The next
 	 * reading is compared with it, to detect steps and suspends. */
 	struct stamps last;
-	/*
-	 * A copy of the clock, marked as DISRUPTED. It is sent to peers after a
-	 * suspend, until the core has handled that suspend.
-	 */
+	/* A copy of the clock, marked as DISRUPTED. It is sent to peers after a
+	 * suspend, until the core has handled that suspend. */
 	struct timesync_clock after_suspend;
 	/* The clock that is served to followers and NTP clients. */
 	struct timesync_clock served;
@@ -88,10 +84,8 @@ struct daemon {
 	int64_t drift_saved_ns;
 	enum timesync_quality quality; /* as last reported to the supervisor */
 	bool ready;
-	/*
-	 * True once the daemon has checked whether the BPF probe that fills
-	 * `paths` is missing. A missing probe is logged only once.
-	 */
+	/* True once the daemon has checked whether the BPF probe that fills
+	 * `paths` is missing. A missing probe is logged only once. */
 	bool paths_told;
 
 	/* True if there is no raftd, so that the nodes choose their time leader
@@ -116,10 +110,8 @@ struct daemon {
 	ev_check wake; /* checks whether a signal has asked to stop */
 };
 
-/*
- * Fills the core's settings from a configuration. It does not change the fields
- * precision_ns, seed, story and peer_drift_ppb.
- */
+/* Fills the core's settings from a configuration. It does not change the fields
+ * precision_ns, seed, story and peer_drift_ppb. */
 void daemon_settings(struct timesync_config *settings,
 		     const struct config *config);
 
@@ -133,10 +125,8 @@ RFS_MUST_USE enum rfs_err standalone_publish(struct daemon *daemon);
 /* Returns false, and logs that, if the process runs in a simulator that has no
  * unix sockets. */
 bool standalone_has_unix_sockets(void);
-/*
- * Reloads the configuration if SIGHUP has come. On a follower, it also applies
- * a new list of the cluster's members, if one was fetched.
- */
+/* Reloads the configuration if SIGHUP has come. On a follower, it also applies
+ * a new list of the cluster's members, if one was fetched. */
 void standalone_look(struct daemon *daemon);
 
 /* Handles CONTROL_SET_DATE. Returns NULL, or a static text that says why the

@@ -1,7 +1,5 @@
-/*
- * The functions through which the rest of timesyncd drives the clock core. Call
- * them only on the event loop's thread.
- */
+/* The functions through which the rest of timesyncd drives the clock core. Call
+ * them only on the event loop's thread. */
 #ifndef RAFTFS_TIMESYNCD_STEP_H
 #define RAFTFS_TIMESYNCD_STEP_H
 
@@ -27,12 +25,10 @@ void step_switch_steering(struct daemon *daemon);
 /* Reads the date file in `dir`. Call it before steering begins. */
 void step_open_date(struct daemon *daemon, const char *dir);
 
-/*
- * Steps the host's clock forward to the date that timesyncd has last saved, if
+/* Steps the host's clock forward to the date that timesyncd has last saved, if
  * a start of the daemon would do that. It is for a process that does only this,
  * and does not run the daemon. Only daemon->config is needed. A failure is only
- * logged.
- */
+ * logged. */
 void step_raise_only(struct daemon *daemon);
 
 /* Call once a second. Checks whether another time daemon keeps the host's
@@ -40,22 +36,18 @@ void step_raise_only(struct daemon *daemon);
  * the other nodes' votes on the date, it also asks those nodes. */
 void step_keep_date(struct daemon *daemon);
 
-/*
- * Adjusts the host's clock without publishing the time. Call it during a fast
- * slew, and after the wall clock was stepped.
- */
+/* Adjusts the host's clock without publishing the time. Call it during a fast
+ * slew, and after the wall clock was stepped. */
 void step_steer(struct daemon *daemon);
 
 /* Returns this host's present vote on the date, in a mesh of standalone nodes.
  * It is borrowed until the next step. */
 const struct meshdate_ballot *step_ballot(struct daemon *daemon);
 
-/*
- * Each of these checks for one kind of change, and passes a change to the core
+/* Each of these checks for one kind of change, and passes a change to the core
  * as an event. step_poll_clocks() checks the host's clocks for a suspend.
  * step_poll_consensus() reads the state that raftd publishes in shared memory.
- * step_poll_mesh() chooses the time leader if the nodes run without raftd.
- */
+ * step_poll_mesh() chooses the time leader if the nodes run without raftd. */
 void step_poll_clocks(struct daemon *daemon);
 void step_poll_consensus(struct daemon *daemon);
 void step_poll_mesh(struct daemon *daemon);

@@ -1,8 +1,6 @@
-/*
- * Measures how long a cluster is unavailable after a failure. The program that
+/* Measures how long a cluster is unavailable after a failure. The program that
  * runs the benchmark causes the failure, and announces it on standard input.
- * The benchmark then times the first successful write and read.
- */
+ * The benchmark then times the first successful write and read. */
 #ifndef RAFTFS_CLIENT_BENCH_FAILOVER_H
 #define RAFTFS_CLIENT_BENCH_FAILOVER_H
 

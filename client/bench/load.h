@@ -1,8 +1,6 @@
-/*
- * A load generator. Each client is a thread that runs one operation after
+/* A load generator. Each client is a thread that runs one operation after
  * another for a given time. The result has the number of operations and their
- * latencies.
- */
+ * latencies. */
 #ifndef RAFTFS_CLIENT_BENCH_LOAD_H
 #define RAFTFS_CLIENT_BENCH_LOAD_H
 
@@ -15,10 +13,8 @@
 enum load_op {
 	LOAD_PUT,   /* replace a small file in one step */
 	LOAD_LREAD, /* read that file, linearizably */
-	/*
-	 * Read the small file that LOAD_PUT writes. The data may be up to
-	 * stale_ns old.
-	 */
+	/* Read the small file that LOAD_PUT writes. The data may be up to
+	 * stale_ns old. */
 	LOAD_SREAD,
 };
 

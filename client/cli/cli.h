@@ -14,21 +14,15 @@
 #include "common/err.h"
 
 struct cli {
-	/*
-	 * Which cluster to use: the value of -s, -d or -c; NULL for the
-	 * default.
-	 */
+	/* Which cluster to use: the value of -s, -d or -c; NULL for the
+	 * default. */
 	const char *where;
-	/*
-	 * The value of --at (a snapshot or a time), or NULL. A command accepts
-	 * --at if its option letters contain '@'.
-	 */
+	/* The value of --at (a snapshot or a time), or NULL. A command accepts
+	 * --at if its option letters contain '@'. */
 	const char *at;
 	bool json;
-	/*
-	 * True if --dry-run was given. A command accepts --dry-run if its
-	 * option letters contain '%'.
-	 */
+	/* True if --dry-run was given. A command accepts --dry-run if its
+	 * option letters contain '%'. */
 	bool is_dry;
 	bool watch;	  /* the command repeats its output periodically */
 	bool assumes_yes; /* --yes */
@@ -38,10 +32,8 @@ struct cli {
 	struct raftfs_who who;
 };
 
-/*
- * The function of one command. argv[0] is the command's name, and its own
- * arguments follow. Returns the exit code.
- */
+/* The function of one command. argv[0] is the command's name, and its own
+ * arguments follow. Returns the exit code. */
 typedef int cli_command(struct cli *cli, int argc, char **argv);
 
 cli_command command_history;
@@ -71,30 +63,22 @@ RFS_MUST_USE int cli_open(struct cli *cli);
  * "change" and "remove". */
 bool cli_skips(const struct cli *cli, const char *action, const char *name);
 
-/*
- * Returns true if a request of this process has failed at its time limit. The
- * caller can then use status_if_no_quorum() to tell the user why.
- */
+/* Returns true if a request of this process has failed at its time limit. The
+ * caller can then use status_if_no_quorum() to tell the user why. */
 bool cli_has_timed_out(void);
 
-/*
- * Prints "raftfs: PATH: text (reason)" on stderr, and returns the exit code for
+/* Prints "raftfs: PATH: text (reason)" on stderr, and returns the exit code for
  * err. The reason is this thread's last raftfs_reason(). Any thread may call
- * it.
- */
+ * it. */
 int cli_fail(const char *path, enum rfs_err err);
 
-/*
- * Size of a buffer for a list of host names. The list names the hosts whose
+/* Size of a buffer for a list of host names. The list names the hosts whose
  * mounts have not yet sent all their changes to the cluster; see
- * inquiry_warn_of_unsent().
- */
+ * inquiry_warn_of_unsent(). */
 #define CLI_UNSENT_BYTES 160u
 
-/*
- * Prints the path and the text of errno on stderr, after a failed system call.
- * Returns CLI_FAILED.
- */
+/* Prints the path and the text of errno on stderr, after a failed system call.
+ * Returns CLI_FAILED. */
 int cli_fail_errno(const char *path);
 
 /* Prints "raftfs: text" and the command's usage on stderr. Returns
@@ -118,33 +102,25 @@ typedef bool cli_take(void *ctx, int letter, const char *value);
 RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,
 			     const char *letters, cli_take *take, void *ctx);
 
-/*
- * The getopt_long(3) value for --help, in the option table of a command whose
- * -h means something else.
- */
+/* The getopt_long(3) value for --help, in the option table of a command whose
+ * -h means something else. */
 #define CLI_HELP 256
 
-/*
- * Parses a command's own options like cli_options(), and also the long options
+/* Parses a command's own options like cli_options(), and also the long options
  * in `own`, a table for getopt_long(3). --json is added to that table as 'j'. A
  * '@' in `letters` allows --at. The option named "help" prints the help and
- * makes the result -1, which main() turns into CLI_OK.
- */
+ * makes the result -1, which main() turns into CLI_OK. */
 RFS_MUST_USE int cli_long_options(struct cli *cli, const char *command,
 				  int *argc, char ***argv, const char *letters,
 				  const struct option *own, cli_take *take,
 				  void *ctx);
 
-/*
- * An option callback (cli_take) for a command with a single option that has no
- * value. ctx points to a bool, which is set if the option is given.
- */
+/* An option callback (cli_take) for a command with a single option that has no
+ * value. ctx points to a bool, which is set if the option is given. */
 bool cli_flag(void *ctx, int letter, const char *value);
 
-/*
- * Prints the error of an operation on a struct handle (client/tree/handle.h),
- * in the form of cli_fail(). Returns the exit code for err.
- */
+/* Prints the error of an operation on a struct handle (client/tree/handle.h),
+ * in the form of cli_fail(). Returns the exit code for err. */
 int cli_fail_handle(const char *path, enum rfs_err err);
 
 /* Writes one JSON object: the name under `key`, then every attribute. */

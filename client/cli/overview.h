@@ -8,8 +8,7 @@
 /* Prints the text of `raftfs --help`. */
 void overview_list(FILE *out);
 
-/*
- * For a word that is not a command, returns the command that the user may have
+/* For a word that is not a command, returns the command that the user may have
  * meant, without the leading "raftfs". Returns NULL if there is no suggestion.
  */
 const char *overview_suggest(const char *word);

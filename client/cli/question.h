@@ -1,5 +1,4 @@
-/*
- * Asks the user to confirm a change that may not be what was meant.
+/* Asks the user to confirm a change that may not be what was meant.
  *
  * Only a person at a terminal is asked, so that scripts never stop at a
  * question.

@@ -1,5 +1,4 @@
-/*
- * Appends more data than one request can carry. The pieces are first sent to
+/* Appends more data than one request can carry. The pieces are first sent to
  * the nodes as *deposits*, which the nodes keep but do not add to the file.
  * Then one log entry names all of them. So the append is atomic, even if other
  * nodes append meanwhile.
@@ -12,19 +11,15 @@
 
 #include "client/lib/change.h"
 
-/*
- * Buffer size for the receipts that nodes return for the pieces of the largest
- * append (RAFTFS_APPEND_BYTES_MAX).
- */
+/* Buffer size for the receipts that nodes return for the pieces of the largest
+ * append (RAFTFS_APPEND_BYTES_MAX). */
 #define APPEND_RECEIPTS_BYTES 4096u
 
-/*
- * Sends the data of a large append to the nodes, which store it but do not add
+/* Sends the data of a large append to the nodes, which store it but do not add
  * it to the file yet. The nodes return a receipt for each piece, and the
  * function writes these to `receipts`. The append request then carries the
  * receipts in place of the data. Returns PERM or INVALID if the user is not
- * root.
- */
+ * root. */
 RFS_MUST_USE enum rfs_err append_deposit(struct raftfs *fs,
 					 const struct change_write *write,
 					 struct writer *receipts);

@@ -22,11 +22,9 @@ control_ask(const char *run_dir, const char *socket,
 	    const DistributedFs__ControlRequest *request, int64_t limit_ns,
 	    DistributedFs__ControlReply **reply);
 
-/*
- * Send one message, or receive one frame of the type `wanted`, on any link.
+/* Send one message, or receive one frame of the type `wanted`, on any link.
  * Both block at most until until_ns, a time of CLOCK_MONOTONIC_RAW. *body is
- * valid until the link is used again.
- */
+ * valid until the link is used again. */
 RFS_MUST_USE enum rfs_err control_send(struct link *link, enum frame_type type,
 				       const ProtobufCMessage *message,
 				       int64_t until_ns);
@@ -34,12 +32,10 @@ RFS_MUST_USE enum rfs_err control_receive(struct link *link,
 					  enum frame_type wanted,
 					  int64_t until_ns, struct bytes *body);
 
-/*
- * Returns the index of the endpoint whose node says that it leads, or
+/* Returns the index of the endpoint whose node says that it leads, or
  * endpoints->count if none does. Clients prefer the leader, because it commits
  * writes fastest, and answers reads without asking other nodes. Blocks for at
- * most 50 ms for each node that hangs.
- */
+ * most 50 ms for each node that hangs. */
 size_t control_leader(const struct endpoints *endpoints);
 
 #endif

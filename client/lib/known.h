@@ -1,5 +1,4 @@
-/*
- * The nodes that a remote client knows, and the addresses at which it dials
+/* The nodes that a remote client knows, and the addresses at which it dials
  * them.
  *
  * The client uses the node sections of its configuration until a node has sent
@@ -20,8 +19,7 @@
 struct known_target {
 	char host[HOST_BYTES];
 	uint16_t port;
-	/*
-	 * The member that must answer at this address; NULL accepts any member.
+	/* The member that must answer at this address; NULL accepts any member.
 	 */
 	const struct config_node *member;
 };
@@ -40,41 +38,31 @@ struct known {
 	struct known_hosts hosts;
 };
 
-/*
- * Fills *known from the configuration, and from the file in `dir` that has the
- * members learned earlier.
- */
+/* Fills *known from the configuration, and from the file in `dir` that has the
+ * members learned earlier. */
 void known_init(struct known *known, const struct config *config,
 		const char *dir);
 
-/*
- * Returns the members that a node has told this client, or else those of the
- * configuration. There is at least one.
- */
+/* Returns the members that a node has told this client, or else those of the
+ * configuration. There is at least one. */
 const struct membership *known_members(const struct known *known);
 
-/*
- * Updates the known members from an encoded list. `teller` is the public key of
+/* Updates the known members from an encoded list. `teller` is the public key of
  * the member that has sent the list; NULL stands for any member. Returns false
- * if the list has nothing new, or is invalid.
- */
+ * if the list has nothing new, or is invalid. */
 bool known_learn(struct known *known, struct bytes image,
 		 const uint8_t *teller);
 
-/*
- * Saves the members that nodes have told this client in the file known->path,
- * if this user may write it. Blocks.
- */
+/* Saves the members that nodes have told this client in the file known->path,
+ * if this user may write it. Blocks. */
 void known_save(const struct known *known);
 
 /* Parses "HOST[:PORT],...". Returns false if an item is malformed, or if there
  * are too many. */
 bool known_parse_hosts(const char *text, struct known_hosts *hosts);
 
-/*
- * Lists the addresses to dial, and returns their number. Target N is member N;
- * further addresses follow. The targets point into *known.
- */
+/* Lists the addresses to dial, and returns their number. Target N is member N;
+ * further addresses follow. The targets point into *known. */
 size_t known_targets(const struct known *known,
 		     struct known_target targets[KNOWN_TARGETS_MAX]);
 

@@ -66,10 +66,8 @@
 #define MOUNTCTL_CHECK	    "check"
 #define MOUNTCTL_SERVES	    "serves "
 #define MOUNTCTL_UNANSWERED "unanswered "
-/*
- * How long the mount waits for its cluster before it answers the request
- * "check". The limit does not apply if a node of another cluster answers.
- */
+/* How long the mount waits for its cluster before it answers the request
+ * "check". The limit does not apply if a node of another cluster answers. */
 #define MOUNTCTL_CHECK_NS INT64_C(3000000000)
 
 #define MOUNTCTL_VOLUME	     "volume "
@@ -83,18 +81,14 @@
 /* The text with which a mount answers a request that it does not know. */
 #define MOUNTCTL_TOO_OLD "the mount's process is too old for this"
 
-/*
- * A mount includes this text in its answer to a failed "commit" if it keeps
- * trying to send the changes.
- */
+/* A mount includes this text in its answer to a failed "commit" if it keeps
+ * trying to send the changes. */
 #define MOUNTCTL_WAITING "changes still wait for a node"
 
-/*
- * A word in the settings that a mount sends to each caller. It means that the
+/* A word in the settings that a mount sends to each caller. It means that the
  * mount was started in the foreground, but that its process has died. The
  * process that has taken over is not a child of the program that started the
- * mount.
- */
+ * mount. */
 #define MOUNTCTL_DETACHED "detached"
 
 /* --- the mount's process --- */
@@ -107,10 +101,8 @@ struct mountctl_caller {
 };
 
 struct mountctl {
-	/*
-	 * The mount sets the next three fields before mountctl_start(). Several
-	 * threads may call answer() at a time, and it may block.
-	 */
+	/* The mount sets the next three fields before mountctl_start(). Several
+	 * threads may call answer() at a time, and it may block. */
 	char settings[MOUNTCTL_TEXT_BYTES];
 	void (*answer)(void *ctx, const char *request,
 		       char reply[MOUNTCTL_TEXT_BYTES]);
@@ -128,10 +120,8 @@ struct mountctl {
  * returns -1; the mount works without the socket. */
 int mountctl_listen(dev_t device);
 
-/*
- * Starts the thread that serves the control socket. Call it after fork(2),
- * which would lose that thread.
- */
+/* Starts the thread that serves the control socket. Call it after fork(2),
+ * which would lose that thread. */
 void mountctl_start(struct mountctl *ctl, int listen_fd, int fuse_fd);
 
 /* Take no more requests, and wait for those under way. */
@@ -152,47 +142,37 @@ struct mountctl_link {
 enum mountctl_found {
 	MOUNTCTL_ANSWERS, /* connected; the caller must close link->fd */
 	MOUNTCTL_SILENT,  /* the mount's process is suspended or hangs */
-	/*
-	 * No connection is possible. The mount's process is dead, is of a
+	/* No connection is possible. The mount's process is dead, is of a
 	 * release without the socket, is in another network namespace, or does
-	 * not trust this user.
-	 */
+	 * not trust this user. */
 	MOUNTCTL_ABSENT,
 };
 
 enum mountctl_found mountctl_connect(const struct mountinfo *info,
 				     struct mountctl_link *link);
 
-/*
- * Sends a request to the mount, and receives its reply. Returns false if the
- * mount's process has died, or gave no answer within link->limit_ns.
- */
+/* Sends a request to the mount, and receives its reply. Returns false if the
+ * mount's process has died, or gave no answer within link->limit_ns. */
 bool mountctl_ask(const struct mountctl_link *link, const char *request,
 		  char reply[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * Returns true if the mount has stopped, so that it fails all calls; `reason`
- * then says why. A process of an earlier release does not report a stop.
- */
+/* Returns true if the mount has stopped, so that it fails all calls; `reason`
+ * then says why. A process of an earlier release does not report a stop. */
 bool mountctl_has_stopped(const struct mountinfo *info,
 			  char reason[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * A stopped mount saves the files with unsent changes to a local directory. If
+/* A stopped mount saves the files with unsent changes to a local directory. If
  * `reason`, the explanation of the stop, mentions such files, this function
  * waits until the mount has saved them or has failed again. It then updates
- * `reason`.
- */
+ * `reason`. */
 void mountctl_await_saving(const struct mountctl_link *link,
 			   char reason[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * mountctl_ask_all() sends the request to the mounts of all users in this
+/* mountctl_ask_all() sends the request to the mounts of all users in this
  * network namespace. A mount may get it twice. The function waits at most
  * MOUNTCTL_ANSWER_NS for each mount's answer. For mount processes that are
  * suspended it waits only limit_ns; they get the request when they continue.
- * Returns false if the mounts cannot be listed.
- */
+ * Returns false if the mounts cannot be listed. */
 #define MOUNTCTL_ANSWER_NS INT64_C(30000000000)
 bool mountctl_ask_all(const char *request, int64_t limit_ns);
 

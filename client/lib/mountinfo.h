@@ -11,10 +11,8 @@ struct mountinfo {
 	char path[PATH_MAX]; /* the mount point, as a canonical path */
 	char source[PATH_MAX];
 	bool is_whole; /* false for a bind mount of a subdirectory */
-	/*
-	 * The file system's device number. It is the same for all its bind
-	 * mounts, in all namespaces.
-	 */
+	/* The file system's device number. It is the same for all its bind
+	 * mounts, in all namespaces. */
 	dev_t device;
 	uid_t owner; /* the user who mounted */
 	/* The options of this mount, followed by those of its file system. */

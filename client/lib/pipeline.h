@@ -10,10 +10,8 @@ struct pipeline {
 	struct raftfs *fs;
 	struct raftfs_who who;
 	uint64_t ino;
-	/*
-	 * If true, pipeline_write() copies the data. If false, the data must
-	 * stay valid until pipeline_fini().
-	 */
+	/* If true, pipeline_write() copies the data. If false, the data must
+	 * stay valid until pipeline_fini(). */
 	bool copies;
 
 	struct pipeline_slot {
@@ -21,23 +19,17 @@ struct pipeline {
 		void *copy;
 	} ring[CHANGE_STREAM_WIDTH];
 	uint64_t begun_count, ended_count;
-	/*
-	 * When begun_count reaches this value, the pipeline asks the node how
-	 * much free space it has.
-	 */
+	/* When begun_count reaches this value, the pipeline asks the node how
+	 * much free space it has. */
 	uint64_t ask_at_count;
-	/*
-	 * How many writes may be in flight, given the node's free space; 0
-	 * before the node was asked.
-	 */
+	/* How many writes may be in flight, given the node's free space; 0
+	 * before the node was asked. */
 	uint32_t width;
 	int64_t left_raw_ns; /* when pipeline_write() last returned */
 };
 
-/*
- * Starts a write without waiting for its commit. A returned error may be that
- * of an earlier write.
- */
+/* Starts a write without waiting for its commit. A returned error may be that
+ * of an earlier write. */
 RFS_MUST_USE enum rfs_err pipeline_write(struct pipeline *pipeline,
 					 uint64_t offset, const void *data,
 					 size_t bytes);

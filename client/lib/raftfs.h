@@ -63,27 +63,21 @@ struct raftfs;
  * logged); NOMEM. raftfs_reason() has details. */
 RFS_MUST_USE enum rfs_err raftfs_open(const char *where, struct raftfs **fs);
 
-/*
- * Closes the session, and frees `fs`, which may be NULL. No other call may be
- * running.
- */
+/* Closes the session, and frees `fs`, which may be NULL. No other call may be
+ * running. */
 void raftfs_close(struct raftfs *fs);
 
-/*
- * Sets the time limit of every later call; at least 1 ms. The default limit is
+/* Sets the time limit of every later call; at least 1 ms. The default limit is
  * extended while the cluster waits for a slow node that it needs for a
- * majority. A limit that is set here is not extended.
- */
+ * majority. A limit that is set here is not extended. */
 void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns);
 
-/*
- * Sets how old the data of later reads may be, up to 60 s. The default, 0,
+/* Sets how old the data of later reads may be, up to 60 s. The default, 0,
  * means linearizable reads. With an age above 0, the node answers without
  * asking others while it knows that its state is at most that old. A later read
  * may then return older data than an earlier one. Nodes ignore the age for a
  * client that "raftfs client add" has registered, because the removal of such a
- * client must take effect at once.
- */
+ * client must take effect at once. */
 void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns);
 
 /* Connect now, trying each node once; CLOSED if none answers; DENIED or LIMIT
@@ -91,16 +85,12 @@ void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns);
  * necessary, and tries until its time limit. */
 RFS_MUST_USE enum rfs_err raftfs_connect(struct raftfs *fs);
 
-/*
- * Returns the socket that is in use, or was tried last. The string is valid
- * until any thread makes its next call on fs.
- */
+/* Returns the socket that is in use, or was tried last. The string is valid
+ * until any thread makes its next call on fs. */
 const char *raftfs_endpoint(const struct raftfs *fs);
 
-/*
- * Return the number of known node sockets, and the socket with a given index.
- * fs owns the strings.
- */
+/* Return the number of known node sockets, and the socket with a given index.
+ * fs owns the strings. */
 size_t raftfs_endpoint_count(const struct raftfs *fs);
 const char *raftfs_endpoint_at(const struct raftfs *fs, size_t index);
 
@@ -121,8 +111,7 @@ struct raftfs_attr {
 	uint64_t blocks;  /* space used, in blocks of 512 bytes */
 	int64_t atime_ns; /* since the epoch */
 	int64_t mtime_ns;
-	/*
-	 * A change that is committed later gets a later ctime; see raftfs(7).
+	/* A change that is committed later gets a later ctime; see raftfs(7).
 	 */
 	int64_t ctime_ns;
 	uint64_t version; /* Raft index of the last change */
@@ -206,10 +195,8 @@ RFS_MUST_USE enum rfs_err raftfs_setattr(struct raftfs *fs,
 					 uint32_t set,
 					 struct raftfs_attr *attr);
 
-/*
- * Reads a symbolic link. *target gets a NUL-terminated string, which the caller
- * frees with free().
- */
+/* Reads a symbolic link. *target gets a NUL-terminated string, which the caller
+ * frees with free(). */
 RFS_MUST_USE enum rfs_err raftfs_readlink(struct raftfs *fs, uint64_t ino,
 					  char **target);
 
@@ -307,16 +294,13 @@ RFS_MUST_USE enum rfs_err raftfs_removexattr(struct raftfs *fs,
 					     struct raftfs_who who,
 					     uint64_t ino, const char *name);
 
-/*
- * A pin keeps an inode alive for this session, even after its last name is
+/* A pin keeps an inode alive for this session, even after its last name is
  * removed. Each pin is ended by one raftfs_unpin(), or by the end of the
- * session.
- */
+ * session. */
 RFS_MUST_USE enum rfs_err raftfs_pin(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err raftfs_unpin(struct raftfs *fs, uint64_t ino);
 
-/*
- * Locks a whole file or directory, against all programs in the cluster that
+/* Locks a whole file or directory, against all programs in the cluster that
  * lock it with this function or with flock(2) on a mount. Returns LOCKED if
  * another program still has the lock after wait_ns. If wait_ns is 0, the answer
  * can take 3 s when a mount does not respond. A conversion from shared to
@@ -333,39 +317,31 @@ RFS_MUST_USE enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino);
  * there is no session, or if it was not renewed in time and may have ended. */
 uint64_t raftfs_session(struct raftfs *fs);
 
-/*
- * Callbacks for a program, such as a mount, that keeps files open without a
+/* Callbacks for a program, such as a mount, that keeps files open without a
  * raftfs_pin() for each. An inode that loses its last name, on any node, stays
  * until removed() was called for it. A thread of the library makes the calls,
  * one at a time. The callbacks may call every function except raftfs_close().
  */
 struct raftfs_keeper {
-	/*
-	 * Called when `ino` has lost its last name, at least a second ago. If
+	/* Called when `ino` has lost its last name, at least a second ago. If
 	 * the file is open, call raftfs_pin() before returning. After an error
-	 * the call is repeated soon.
-	 */
+	 * the call is repeated soon. */
 	enum rfs_err (*removed)(void *ctx, uint64_t ino);
-	/*
-	 * Called when a new session has been opened, because the old one ended
+	/* Called when a new session has been opened, because the old one ended
 	 * or because the first attempt to open one failed. All pins are lost,
 	 * and removed files may be gone. The callback should check every open
-	 * file, and pin those that have no name.
-	 */
+	 * file, and pin those that have no name. */
 	void (*reopened)(void *ctx);
 	void *ctx;
 };
 
-/*
- * Registers the callbacks of `keeper`. Call this before any file is open, and
+/* Registers the callbacks of `keeper`. Call this before any file is open, and
  * after fork(2), because it starts a thread. A session is opened within two
- * seconds, or later in the background. The only error is NOMEM.
- */
+ * seconds, or later in the background. The only error is NOMEM. */
 RFS_MUST_USE enum rfs_err raftfs_keep_files(struct raftfs *fs,
 					    const struct raftfs_keeper *keeper);
 
-/*
- * Returns true if the callbacks of raftfs_keep_files() are in effect now.
+/* Returns true if the callbacks of raftfs_keep_files() are in effect now.
  * Without a session they are not, and only raftfs_pin() keeps a removed inode.
  */
 bool raftfs_keeps_files(const struct raftfs *fs);
@@ -396,12 +372,10 @@ RFS_MUST_USE enum rfs_err raftfs_copy_range(struct raftfs *fs,
 					    const struct raftfs_copy *copy,
 					    uint64_t *copied);
 
-/*
- * Like fallocate(2). `flags` may have FALLOC_FL_KEEP_SIZE, _PUNCH_HOLE,
+/* Like fallocate(2). `flags` may have FALLOC_FL_KEEP_SIZE, _PUNCH_HOLE,
  * _ZERO_RANGE, _COLLAPSE_RANGE and _INSERT_RANGE. The last two work at any
  * offset, not only at whole blocks. While a node runs a release that limits
- * them to moving 32768 extents, they fail with FBIG above that limit.
- */
+ * them to moving 32768 extents, they fail with FBIG above that limit. */
 RFS_MUST_USE enum rfs_err raftfs_fallocate(struct raftfs *fs,
 					   struct raftfs_who who, uint64_t ino,
 					   uint64_t offset, uint64_t bytes,
@@ -410,19 +384,15 @@ RFS_MUST_USE enum rfs_err raftfs_fallocate(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err raftfs_statfs(struct raftfs *fs,
 					struct raftfs_space *space);
 
-/*
- * Like raftfs_statfs(), for the place of one inode. If the inode is charged to
+/* Like raftfs_statfs(), for the place of one inode. If the inode is charged to
  * a quota, the result is the space of that quota. *free_files is UINT64_MAX if
- * there is no limit.
- */
+ * there is no limit. */
 RFS_MUST_USE enum rfs_err raftfs_statfs_at(struct raftfs *fs, uint64_t ino,
 					   struct raftfs_space *space,
 					   uint64_t *free_files);
 
-/*
- * How much of the cluster's file data is in the S3 object store, and how much
- * still waits for its upload.
- */
+/* How much of the cluster's file data is in the S3 object store, and how much
+ * still waits for its upload. */
 struct raftfs_objects {
 	uint64_t stored_bytes;	/* in the object store */
 	/* The part of stored_bytes that is also on the node that answered. */
@@ -440,10 +410,8 @@ RFS_MUST_USE enum rfs_err raftfs_objects(struct raftfs *fs,
  * together with raftfs_watch_cluster(). */
 struct raftfs_position {
 	uint64_t index; /* log index */
-	/*
-	 * Which change of that log entry: 1, 2, ...; 0 stands for the whole
-	 * entry.
-	 */
+	/* Which change of that log entry: 1, 2, ...; 0 stands for the whole
+	 * entry. */
 	uint32_t part;
 };
 
@@ -471,28 +439,22 @@ struct raftfs_place {
 struct raftfs_change {
 	struct raftfs_position position;
 	int64_t ts_ns;	  /* when the change was made, in cluster time */
-	/*
-	 * The raftfs_session() of the client that made the change. A remote
-	 * client gets 0 for changes by clients with another key.
-	 */
+	/* The raftfs_session() of the client that made the change. A remote
+	 * client gets 0 for changes by clients with another key. */
 	uint64_t session;
 	enum raftfs_change_kind kind;
 	uint32_t mode;
 	uint64_t ino;
 	struct raftfs_place at;
-	/*
-	 * For MOVE and EXCHANGE: the new place. other_ino is the inode that was
-	 * there before, or 0.
-	 */
+	/* For MOVE and EXCHANGE: the new place. other_ino is the inode that was
+	 * there before, or 0. */
 	struct raftfs_place to;
 	uint64_t other_ino;
 	uint32_t other_mode;
 };
 
-/*
- * A subscription to changes. Only one thread at a time may use it. Close it
- * before its struct raftfs.
- */
+/* A subscription to changes. Only one thread at a time may use it. Close it
+ * before its struct raftfs. */
 struct raftfs_watch;
 
 /* Watch the tree below dir; with a name, only that name in dir, which need not
@@ -509,12 +471,10 @@ RFS_MUST_USE enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
 					    const struct raftfs_position *since,
 					    struct raftfs_watch **watch);
 
-/*
- * Like raftfs_watch_open(), to continue from a position that the program has
+/* Like raftfs_watch_open(), to continue from a position that the program has
  * stored. `cluster` is raftfs_watch_cluster() of the watch that gave the
  * position. The call also fails with FORGOTTEN if this is another cluster, for
- * example after a restore. If `cluster` is 0, that check is skipped.
- */
+ * example after a restore. If `cluster` is 0, that check is skipped. */
 RFS_MUST_USE enum rfs_err
 raftfs_watch_resume(struct raftfs *fs, uint64_t dir, const char *name,
 		    uint64_t cluster, const struct raftfs_position *since,
@@ -533,17 +493,13 @@ RFS_MUST_USE enum rfs_err raftfs_watch_next(struct raftfs_watch *watch,
 					    int64_t wait_ns,
 					    struct raftfs_change *change);
 
-/*
- * Returns the position that this watch has reached. Pass it as `since` to
- * continue with another watch.
- */
+/* Returns the position that this watch has reached. Pass it as `since` to
+ * continue with another watch. */
 struct raftfs_position raftfs_watch_position(const struct raftfs_watch *watch);
 
-/*
- * Returns a number that identifies the cluster to which this watch's positions
+/* Returns a number that identifies the cluster to which this watch's positions
  * belong. A newly founded cluster gets another number, even under the same
- * name.
- */
+ * name. */
 uint64_t raftfs_watch_cluster(const struct raftfs_watch *watch);
 
 /* --- quotas --- */
@@ -567,28 +523,22 @@ RFS_MUST_USE enum rfs_err raftfs_set_quota(struct raftfs *fs,
 #define RAFTFS_KEEP_BYTES 1u
 #define RAFTFS_KEEP_FILES 2u
 
-/*
- * Like raftfs_set_quota(), but can leave one of the two limits unchanged.
+/* Like raftfs_set_quota(), but can leave one of the two limits unchanged.
  * `keep` is 0, or the RAFTFS_KEEP_ flag of that limit. The kept limit is not
  * overwritten even if another client changes it meanwhile. If no limit is left,
- * the quota is removed.
- */
+ * the quota is removed. */
 RFS_MUST_USE enum rfs_err raftfs_change_quota(struct raftfs *fs,
 					      const struct raftfs_quota *quota,
 					      unsigned keep);
 
-/*
- * Gets the quota to which an inode is charged, if any. With ino 0, root gets
- * all quotas, and other users get their own. The caller frees *quotas.
- */
+/* Gets the quota to which an inode is charged, if any. With ino 0, root gets
+ * all quotas, and other users get their own. The caller frees *quotas. */
 RFS_MUST_USE enum rfs_err raftfs_quotas(struct raftfs *fs, uint64_t ino,
 					struct raftfs_quota **quotas,
 					size_t *count);
 
-/*
- * Waits until the connected node has applied every change that the cluster
- * acknowledged before this call.
- */
+/* Waits until the connected node has applied every change that the cluster
+ * acknowledged before this call. */
 RFS_MUST_USE enum rfs_err raftfs_sync_point(struct raftfs *fs);
 
 /* --- the tree at one moment --- */
@@ -605,8 +555,7 @@ struct raftfs_view {
 	char cluster[RAFTFS_CLUSTER_MAX];
 };
 
-/*
- * Opens a view: from now on every read by fs shows the tree as it is at this
+/* Opens a view: from now on every read by fs shows the tree as it is at this
  * moment. This is for long reads, such as a backup. The node keeps deleted data
  * while the view is open.
  *
@@ -628,30 +577,23 @@ struct raftfs_stretch {
 	uint64_t end;
 };
 
-/*
- * Lists all ranges of a regular file that are not holes, in order. The caller
- * frees *list with free().
- */
+/* Lists all ranges of a regular file that are not holes, in order. The caller
+ * frees *list with free(). */
 RFS_MUST_USE enum rfs_err raftfs_map(struct raftfs *fs, uint64_t ino,
 				     struct raftfs_stretch **list,
 				     size_t *count);
 
-/*
- * Gets the first range of data (not a hole) that ends after `offset`. Its start
- * and end are 0 if there is none.
- */
+/* Gets the first range of data (not a hole) that ends after `offset`. Its start
+ * and end are 0 if there is none. */
 RFS_MUST_USE enum rfs_err raftfs_next_data(struct raftfs *fs, uint64_t ino,
 					   uint64_t offset,
 					   struct raftfs_stretch *next);
 
-/*
- * Returns the size of the extended attributes of page->entries[index], or 0 if
- * it has none. raftfs_readdir() must have read the page with `plus`.
- */
+/* Returns the size of the extended attributes of page->entries[index], or 0 if
+ * it has none. raftfs_readdir() must have read the page with `plus`. */
 uint32_t raftfs_page_xattr_bytes(const struct raftfs_page *page, size_t index);
 
-/*
- * --- snapshots and earlier times ---
+/* --- snapshots and earlier times ---
  *
  * An earlier tree has inode numbers of its own. All functions that read accept
  * these numbers, and raftfs_copy_range() accepts one as its source. The
@@ -668,28 +610,20 @@ struct raftfs_snapshot {
 	/* The next three fields are set if the tree was found by a time.
 	 * Otherwise they are 0, 0 and -1. */
 	int64_t at_ns;	   /* the time that was asked for */
-	/*
-	 * The tree is older than asked for: it lacks the changes of this many
-	 * nanoseconds before at_ns.
-	 */
+	/* The tree is older than asked for: it lacks the changes of this many
+	 * nanoseconds before at_ns. */
 	int64_t behind_ns;
-	/*
-	 * How far cluster time may differ from the node's system clock; -1 if
+	/* How far cluster time may differ from the node's system clock; -1 if
 	 * unknown. It is the sum of two parts: the difference between the two
-	 * clocks now, and any known error of cluster time at at_ns.
-	 */
+	 * clocks now, and any known error of cluster time at at_ns. */
 	int64_t clock_error_ns;
-	/*
-	 * The snapshot's name; "" for an unnamed tree from the retention
-	 * window.
-	 */
+	/* The snapshot's name; "" for an unnamed tree from the retention
+	 * window. */
 	char name[RAFTFS_NAME_MAX + 1];
 };
 
-/*
- * Reasons why a search by time may have found the wrong tree, because cluster
- * time was not correct at that time.
- */
+/* Reasons why a search by time may have found the wrong tree, because cluster
+ * time was not correct at that time. */
 enum raftfs_doubt {
 	RAFTFS_DOUBT_NONE = 0,
 	RAFTFS_DOUBT_SLEWING = 1,  /* cluster time is or was being corrected */
@@ -697,38 +631,28 @@ enum raftfs_doubt {
 	RAFTFS_DOUBT_SKIPPED = 2,
 	/* Cluster time passed the time asked for, and was then set back. */
 	RAFTFS_DOUBT_SET_BACK = 3,
-	/*
-	 * An earlier release recorded the tree's time, so the error of that
-	 * time can only be guessed.
-	 */
+	/* An earlier release recorded the tree's time, so the error of that
+	 * time can only be guessed. */
 	RAFTFS_DOUBT_STAMPS = 4,
 };
 
-/*
- * How well a tree matches the time that was asked for. It is exact if `doubt`
- * is RAFTFS_DOUBT_NONE and raftfs_snapshot.behind_ns is 0.
- */
+/* How well a tree matches the time that was asked for. It is exact if `doubt`
+ * is RAFTFS_DOUBT_NONE and raftfs_snapshot.behind_ns is 0. */
 struct raftfs_accuracy {
 	enum raftfs_doubt doubt; /* later releases may add values */
-	/*
-	 * The size of the correction of cluster time that `doubt` refers to.
-	 * With RAFTFS_DOUBT_STAMPS it is only a guess.
-	 */
+	/* The size of the correction of cluster time that `doubt` refers to.
+	 * With RAFTFS_DOUBT_STAMPS it is only a guess. */
 	int64_t doubt_ns;
-	/*
-	 * The possible difference between cluster time and its time reference,
+	/* The possible difference between cluster time and its time reference,
 	 * such as NTP. If there is no reference, the median of the voting
 	 * nodes' wall clocks takes its place. In other respects this field is
-	 * like raftfs_snapshot.clock_error_ns.
-	 */
+	 * like raftfs_snapshot.clock_error_ns. */
 	int64_t reference_error_ns;
 };
 
 struct raftfs_history {
-	/*
-	 * How long the cluster keeps past states of the tree (the window); 0 if
-	 * it keeps none.
-	 */
+	/* How long the cluster keeps past states of the tree (the window); 0 if
+	 * it keeps none. */
 	int64_t window_ns;
 	int64_t step_ns;
 	int64_t oldest_ns; /* the time of the oldest past state that is kept */
@@ -737,8 +661,7 @@ struct raftfs_history {
 	uint64_t kept_bytes;
 };
 
-/*
- * Creates a snapshot of the whole tree, with all changes that were acknowledged
+/* Creates a snapshot of the whole tree, with all changes that were acknowledged
  * before the call. Errors: PERM if the caller is not root; EXIST; FULL if there
  * are 65536 snapshots; INVALID if the name is a time, or begins with '.' or
  * '-'.
@@ -752,19 +675,15 @@ RFS_MUST_USE enum rfs_err raftfs_snapshot_create(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err raftfs_snapshot_remove(struct raftfs *fs,
 						 const char *name);
 
-/*
- * Lists all snapshots, oldest first. The caller frees *list. A user other than
- * root must call raftfs_snapshot_find() before reading a snapshot.
- */
+/* Lists all snapshots, oldest first. The caller frees *list. A user other than
+ * root must call raftfs_snapshot_find() before reading a snapshot. */
 RFS_MUST_USE enum rfs_err raftfs_snapshots(struct raftfs *fs,
 					   struct raftfs_snapshot **list,
 					   size_t *count);
 
-/*
- * Finds a snapshot by its name, or the tree at a time within the retention
+/* Finds a snapshot by its name, or the tree at a time within the retention
  * window. A time is in RFC 3339 form, a local time without a zone, or relative
- * such as "-5min". After NOENT, raftfs_reason() says why.
- */
+ * such as "-5min". After NOENT, raftfs_reason() says why. */
 RFS_MUST_USE enum rfs_err
 raftfs_snapshot_find(struct raftfs *fs, const char *name_or_time,
 		     struct raftfs_snapshot *snapshot);
@@ -773,12 +692,10 @@ raftfs_snapshot_find_accuracy(struct raftfs *fs, const char *name_or_time,
 			      struct raftfs_snapshot *snapshot,
 			      struct raftfs_accuracy *accuracy);
 
-/*
- * Sets the retention window: the cluster saves the tree's state every step_ns,
+/* Sets the retention window: the cluster saves the tree's state every step_ns,
  * and keeps each state for window_ns. A window of 0 keeps none. Errors: PERM if
  * the caller is not root; RANGE if the step is under 100 ms, or if the window
- * does not have 1 to 3000000 steps.
- */
+ * does not have 1 to 3000000 steps. */
 RFS_MUST_USE enum rfs_err raftfs_set_window(struct raftfs *fs,
 					    int64_t window_ns, int64_t step_ns);
 RFS_MUST_USE enum rfs_err raftfs_history(struct raftfs *fs,
@@ -786,10 +703,8 @@ RFS_MUST_USE enum rfs_err raftfs_history(struct raftfs *fs,
 
 /* --- by path --- */
 
-/*
- * Sets the directory from which later calls resolve paths, such as the root of
- * a snapshot.
- */
+/* Sets the directory from which later calls resolve paths, such as the root of
+ * a snapshot. */
 void raftfs_set_root(struct raftfs *fs, uint64_t ino);
 
 /* Resolves a path from the root. Symbolic links inside the tree are followed,
@@ -798,11 +713,9 @@ void raftfs_set_root(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err raftfs_walk(struct raftfs *fs, const char *path,
 				      bool follow, struct raftfs_attr *attr);
 
-/*
- * Splits a path: *parent gets the directory that holds (or would hold) its last
+/* Splits a path: *parent gets the directory that holds (or would hold) its last
  * name, and `name` gets that name. Returns INVALID for the root itself, and for
- * the names "." and "..".
- */
+ * the names "." and "..". */
 RFS_MUST_USE enum rfs_err raftfs_walk_parent(struct raftfs *fs,
 					     const char *path,
 					     struct raftfs_attr *parent,

@@ -1,5 +1,4 @@
-/*
- * Corrects the paths of a node's configuration after its cluster directory was
+/* Corrects the paths of a node's configuration after its cluster directory was
  * copied or moved.
  *
  * The file DIR/nK/raftfs.conf names data, sockets and key by absolute paths.
@@ -16,10 +15,8 @@
 struct relocation {
 	/* The cluster directory that the configuration names. */
 	char old_dir[CONFIG_PATH_MAX];
-	/*
-	 * The absolute path of the cluster directory that contains the
-	 * configuration file.
-	 */
+	/* The absolute path of the cluster directory that contains the
+	 * configuration file. */
 	char new_dir[CONFIG_PATH_MAX];
 };
 
@@ -29,10 +26,8 @@ struct relocation {
  * OLD/nK/data, OLD/nK/run and OLD/nK/node.key. */
 bool relocate_find(const struct config *config, struct relocation *relocation);
 
-/*
- * Changes each path of the configuration that is below relocation.old_dir to
- * the same path below new_dir. Paths that lead elsewhere stay as they are.
- */
+/* Changes each path of the configuration that is below relocation.old_dir to
+ * the same path below new_dir. Paths that lead elsewhere stay as they are. */
 void relocate(struct config *config);
 
 #endif

@@ -20,21 +20,17 @@
 
 /* --- the mount --- */
 
-/*
- * Creates the file that names the mount's session. `id` distinguishes this
+/* Creates the file that names the mount's session. `id` distinguishes this
  * mount from others at the same mount point. The caller closes *fd. The only
- * error is IO.
- */
+ * error is IO. */
 RFS_MUST_USE enum rfs_err session_note_create(const char *mountpoint,
 					      uint64_t id, uint64_t session,
 					      struct belonging_mark mark,
 					      int *fd);
 
-/*
- * Opens the file that names the mount's session, in a process that has taken
+/* Opens the file that names the mount's session, in a process that has taken
  * over the mount. Returns NOT_OWNER if a volume driver has forbidden new
- * sessions, or IO.
- */
+ * sessions, or IO. */
 RFS_MUST_USE enum rfs_err session_note_open(const char *mountpoint, uint64_t id,
 					    int *fd);
 
@@ -46,17 +42,13 @@ RFS_MUST_USE enum rfs_err session_note_write(int fd, uint64_t session,
 
 /* --- the driver --- */
 
-/*
- * Returns the mount's last recorded session. Returns 0 if none is recorded, or
- * if it belongs to another cluster than the one that `reader` names.
- */
+/* Returns the mount's last recorded session. Returns 0 if none is recorded, or
+ * if it belongs to another cluster than the one that `reader` names. */
 uint64_t session_note_read(const char *mountpoint,
 			   struct belonging_mark reader);
 
-/*
- * Forbids the mount to use new sessions, and sets *session to its last one, or
- * to 0. Returns NOENT if the mount has no session file, or IO.
- */
+/* Forbids the mount to use new sessions, and sets *session to its last one, or
+ * to 0. Returns NOENT if the mount has no session file, or IO. */
 RFS_MUST_USE enum rfs_err session_note_revoke(const char *mountpoint,
 					      uint64_t *session,
 					      struct belonging_mark *mark);

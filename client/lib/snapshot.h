@@ -1,8 +1,6 @@
-/*
- * Lists the snapshots, each with the space that removing only that snapshot
+/* Lists the snapshots, each with the space that removing only that snapshot
  * would free. Also controls the window: the recent period for which the cluster
- * keeps earlier states of the tree.
- */
+ * keeps earlier states of the tree. */
 #ifndef RAFTFS_CLIENT_LIB_SNAPSHOT_H
 #define RAFTFS_CLIENT_LIB_SNAPSHOT_H
 
@@ -10,10 +8,8 @@
 
 struct snapshot_size {
 	bool is_known;
-	/*
-	 * frees_bytes is not an estimate, and was counted after
-	 * snapshot_list_get() began.
-	 */
+	/* frees_bytes is not an estimate, and was counted after
+	 * snapshot_list_get() began. */
 	bool is_exact;
 	uint64_t frees_bytes;
 };
@@ -28,8 +24,7 @@ struct snapshot_list {
 	int64_t counted_ns;
 };
 
-/*
- * Lists the snapshots. Waits at most wait_ns for the node to count their sizes;
+/* Lists the snapshots. Waits at most wait_ns for the node to count their sizes;
  * with 0, the node is not asked to count. Errors are as for raftfs_snapshots().
  */
 RFS_MUST_USE enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
@@ -37,54 +32,42 @@ RFS_MUST_USE enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
 void snapshot_list_free(struct snapshot_list *list);
 
 #define SNAPSHOT_DEFAULT_WINDOW_NS (INT64_C(24) * 3600 * 1000000000)
-/*
- * By default, the cluster keeps one earlier state of the tree per this
+/* By default, the cluster keeps one earlier state of the tree per this
  * interval. The value ensures that a file which has existed for a second
  * appears in at least one kept state. That holds even with -o fast, where a
- * mount sends a change up to 200 ms late.
- */
+ * mount sends a change up to 200 ms late. */
 #define SNAPSHOT_DEFAULT_STEP_NS INT64_C(500000000)
 
 struct snapshot_window {
 	struct raftfs_history history;
-	/*
-	 * True if the period for which earlier trees are kept (the window) is
+	/* True if the period for which earlier trees are kept (the window) is
 	 * the built-in default, and no administrator has chosen one. The
-	 * default period shrinks when writers need the disk space.
-	 */
+	 * default period shrinks when writers need the disk space. */
 	bool is_default;
-	/*
-	 * With is_default: the size of the file data that only the earlier
-	 * trees still need.
-	 */
+	/* With is_default: the size of the file data that only the earlier
+	 * trees still need. */
 	uint64_t bytes;
 	uint64_t limit_bytes; /* the limit of `bytes`; 0 if unknown */
 };
 
-/*
- * Gets the period for which the cluster keeps earlier trees, and the space that
- * they take. Errors are as for raftfs_history().
- */
+/* Gets the period for which the cluster keeps earlier trees, and the space that
+ * they take. Errors are as for raftfs_history(). */
 RFS_MUST_USE enum rfs_err snapshot_window_get(struct raftfs *fs,
 					      struct snapshot_window *window);
 
-/*
- * Sets for how long, and at which interval, the cluster keeps earlier trees.
+/* Sets for how long, and at which interval, the cluster keeps earlier trees.
  * Unlike raftfs_set_window(), it lets the cluster shorten that period when
  * writers need the space (snapshot_window.is_default). Returns NOTSUP if the
  * cluster's version is too old. That can also happen in a new cluster, until it
- * has raised its version.
- */
+ * has raised its version. */
 RFS_MUST_USE enum rfs_err snapshot_window_set_default(struct raftfs *fs,
 						      int64_t window_ns,
 						      int64_t step_ns);
 
-/*
- * Drops all earlier trees that the cluster has kept automatically, whether for
+/* Drops all earlier trees that the cluster has kept automatically, whether for
  * the default period or for a chosen one. The cluster goes on keeping new ones.
  * Snapshots, and the trees saved for undoing a restore, stay. Returns PERM if
- * the caller is not root, and NOTSUP if the cluster's version is too old.
- */
+ * the caller is not root, and NOTSUP if the cluster's version is too old. */
 RFS_MUST_USE enum rfs_err snapshot_window_forget(struct raftfs *fs);
 
 #endif

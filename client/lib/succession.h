@@ -11,18 +11,14 @@
 
 #include "client/lib/session.h"
 
-/*
- * From now on, records the client's session in *saved, so that another process
+/* From now on, records the client's session in *saved, so that another process
  * can continue it. *handed is a second record, for a planned hand-over, in the
- * format that release 0.10 reads too. Call this before any request.
- */
+ * format that release 0.10 reads too. Call this before any request. */
 void succession_follow(struct raftfs *fs, struct succession *handed,
 		       struct saved_session *saved);
 
-/*
- * Records the session's exact state for a planned hand-over to another program.
- * All threads that use `fs` then wait until succession_thaw().
- */
+/* Records the session's exact state for a planned hand-over to another program.
+ * All threads that use `fs` then wait until succession_thaw(). */
 void succession_freeze(struct raftfs *fs);
 void succession_thaw(struct raftfs *fs);
 
@@ -34,21 +30,17 @@ void succession_adopt(struct raftfs *fs);
  * expire. */
 bool succession_recover(struct raftfs *fs);
 
-/*
- * Asks the cluster what became of a change that the dead process had sent
+/* Asks the cluster what became of a change that the dead process had sent
  * (state IN_FLIGHT). Call it for each saved change before any request is sent.
- * Call succession_outcome() before `saved` is freed.
- */
+ * Call succession_outcome() before `saved` is freed. */
 void succession_ask(struct raftfs *fs, struct saved_call *saved);
 
 /* Waits for the answers to all succession_ask(). Returns false after
  * limit_ns. */
 bool succession_await(struct raftfs *fs, int64_t limit_ns);
 
-/*
- * Returns what became of the saved change. The result is never IN_FLIGHT: if
- * the cluster has not answered yet, it is UNKNOWN.
- */
+/* Returns what became of the saved change. The result is never IN_FLIGHT: if
+ * the cluster has not answered yet, it is UNKNOWN. */
 enum saved_call_state succession_outcome(struct raftfs *fs,
 					 struct saved_call *saved);
 

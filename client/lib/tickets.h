@@ -20,8 +20,7 @@
 
 #define TICKETS_KEPT 262144u
 
-/*
- * A copy of the tickets, in memory that outlives the process, so its layout is
+/* A copy of the tickets, in memory that outlives the process, so its layout is
  * fixed. In both arrays, the first index is 0 for files and 1 for directories.
  */
 struct tickets_copy {
@@ -36,15 +35,12 @@ struct tickets_copy {
 
 struct tickets {
 	pthread_mutex_t lock;
-	/*
-	 * The tickets, keyed by inode number, with the most recently used last.
+	/* The tickets, keyed by inode number, with the most recently used last.
 	 * Directories have their own table, so that files do not evict them: a
-	 * tree walk needs a directory again after all files below it.
-	 */
+	 * tree walk needs a directory again after all files below it. */
 	struct table files;
 	struct table dirs;
-	/*
-	 * The inode of a directory whose ticket is never forgotten; 0 if none.
+	/* The inode of a directory whose ticket is never forgotten; 0 if none.
 	 */
 	uint64_t pinned;
 	_Atomic size_t known;	   /* 0 if no ticket was ever seen */
@@ -54,16 +50,12 @@ struct tickets {
 void tickets_init(struct tickets *tickets);
 void tickets_fini(struct tickets *tickets);
 
-/*
- * Loads the tickets that an earlier process has saved in *copy. `tickets` must
- * be empty. From now on, *copy is kept up to date.
- */
+/* Loads the tickets that an earlier process has saved in *copy. `tickets` must
+ * be empty. From now on, *copy is kept up to date. */
 void tickets_attach(struct tickets *tickets, struct tickets_copy *copy);
 
-/*
- * Remembers the tickets (proofs of access to inodes) that a reply contains. If
- * memory runs out, they are not remembered.
- */
+/* Remembers the tickets (proofs of access to inodes) that a reply contains. If
+ * memory runs out, they are not remembered. */
 void tickets_learn(struct tickets *tickets,
 		   const DistributedFs__FileReply *reply);
 

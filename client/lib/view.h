@@ -1,7 +1,5 @@
-/*
- * Reads backup views: the file tree as it was at one log index. These calls
- * extend raftfs_view_open() for the programs of raftfs.
- */
+/* Reads backup views: the file tree as it was at one log index. These calls
+ * extend raftfs_view_open() for the programs of raftfs. */
 #ifndef RAFTFS_CLIENT_LIB_VIEW_H
 #define RAFTFS_CLIENT_LIB_VIEW_H
 
@@ -9,20 +7,16 @@
 
 enum view_need {
 	VIEW_NEEDS_ALL_DATA,
-	/*
-	 * The view opens even if the node lacks some file data. The node then
+	/* The view opens even if the node lacks some file data. The node then
 	 * reads that data from its peers. The peers do not know of the view, so
 	 * they may delete the data meanwhile. A node of an earlier release
-	 * refuses the view if it lacks data.
-	 */
+	 * refuses the view if it lacks data. */
 	VIEW_NEEDS_NAMES,
 };
 
-/*
- * Like raftfs_view_open(), and sets *stamp_ns to the time of the view's log
+/* Like raftfs_view_open(), and sets *stamp_ns to the time of the view's log
  * entry on the cluster's internal clock. That time always rises with the log,
- * whereas the cluster time that users see can be set back.
- */
+ * whereas the cluster time that users see can be set back. */
 RFS_MUST_USE enum rfs_err view_open_stamped(struct raftfs *fs,
 					    enum view_need need,
 					    struct raftfs_view *view,
@@ -37,10 +31,8 @@ RFS_MUST_USE enum rfs_err view_read_briefly(struct raftfs *fs, uint64_t ino,
 
 #define VIEW_HASH_BYTES 32
 
-/*
- * Says that `bytes` bytes of a file at `offset` are stored at chunk_offset in a
- * chunk, an immutable piece of file data.
- */
+/* Says that `bytes` bytes of a file at `offset` are stored at chunk_offset in a
+ * chunk, an immutable piece of file data. */
 struct view_extent {
 	uint64_t offset;
 	uint32_t bytes;

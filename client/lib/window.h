@@ -1,8 +1,6 @@
-/*
- * Reads file data, together with the file's version and size, which a cache
+/* Reads file data, together with the file's version and size, which a cache
  * needs. One read covers at most one "window": a piece of the file of
- * RAFTFS_WINDOW_BYTES.
- */
+ * RAFTFS_WINDOW_BYTES. */
 #ifndef RAFTFS_CLIENT_LIB_WINDOW_H
 #define RAFTFS_CLIENT_LIB_WINDOW_H
 
@@ -15,16 +13,12 @@
 #include "client/lib/raftfs.h"
 
 struct window_answer {
-	/*
-	 * An open chunk file from the node, from which the caller reads the
-	 * data itself. The caller frees it. NULL if `data` has the bytes.
-	 */
+	/* An open chunk file from the node, from which the caller reads the
+	 * data itself. The caller frees it. NULL if `data` has the bytes. */
 	struct lent *lent;
 	const void *data;
-	/*
-	 * The number of bytes read; less than requested only at the end of the
-	 * file.
-	 */
+	/* The number of bytes read; less than requested only at the end of the
+	 * file. */
 	size_t got;
 	/* The file's version and size when it had this content; 0 from a node
 	 * of an earlier release. */
@@ -33,10 +27,8 @@ struct window_answer {
 };
 
 enum window_flag {
-	/*
-	 * The node may answer with an open chunk file instead of the data. Each
-	 * such answer takes a file descriptor.
-	 */
+	/* The node may answer with an open chunk file instead of the data. Each
+	 * such answer takes a file descriptor. */
 	WINDOW_LEND = 1 << 0,
 	/* Fail with BUSY instead of waiting for the object store. */
 	WINDOW_NO_WAIT = 1 << 1,
@@ -44,10 +36,8 @@ enum window_flag {
 	WINDOW_FIRST = 1 << 2,
 };
 
-/*
- * Memory that receives the data of a read. If `spare` is set, large data may be
- * returned in that buffer instead, which saves a copy (struct wire_sink).
- */
+/* Memory that receives the data of a read. If `spare` is set, large data may be
+ * returned in that buffer instead, which saves a copy (struct wire_sink). */
 struct window_room {
 	void *data;
 	size_t bytes; /* at most RAFTFS_WINDOW_BYTES */

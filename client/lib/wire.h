@@ -1,7 +1,5 @@
-/*
- * Encodes requests and decodes replies. File data is not copied in either
- * direction.
- */
+/* Encodes requests and decodes replies. File data is not copied in either
+ * direction. */
 #ifndef RAFTFS_CLIENT_LIB_WIRE_H
 #define RAFTFS_CLIENT_LIB_WIRE_H
 
@@ -13,39 +11,29 @@
 #include "proto/files.pb-c.h"
 #include "proto/frame.h"
 
-/*
- * Limits for the head of a request, which is all but its file data: names,
- * numbers, the note about locking processes, and the caller's groups.
- */
+/* Limits for the head of a request, which is all but its file data: names,
+ * numbers, the note about locking processes, and the caller's groups. */
 #define WIRE_NOTE_MAX_BYTES 2048u
 #define WIRE_GROUPS_MAX	    1024u
 #define WIRE_HEAD_BYTES_MAX (1360u + WIRE_NOTE_MAX_BYTES + 4u * WIRE_GROUPS_MAX)
 
-/*
- * Encodes the request, except for its file data, into `head`. parts[0] then
+/* Encodes the request, except for its file data, into `head`. parts[0] then
  * describes the head, and parts[1] the request's data, which is borrowed and
- * may be empty. Names must not be longer than 255 bytes.
- */
+ * may be empty. Names must not be longer than 255 bytes. */
 void wire_encode(const DistributedFs__FileRequest *request,
 		 uint8_t head[WIRE_HEAD_BYTES_MAX], struct iovec parts[2]);
 
-/*
- * A buffer of the caller that receives the file data of a reply. The decoded
- * message then does not contain that data.
- */
+/* A buffer of the caller that receives the file data of a reply. The decoded
+ * message then does not contain that data. */
 struct wire_sink {
 	void *data;
 	size_t bytes;
-	/*
-	 * If this is set, large data is not copied. Instead, the connection's
+	/* If this is set, large data is not copied. Instead, the connection's
 	 * receive buffer, which has the data, is swapped with this buffer
-	 * (link_trade()).
-	 */
+	 * (link_trade()). */
 	struct link_buffer *spare;
-	/*
-	 * Where the received data is once the call has ended: in `data` or in
-	 * `spare`.
-	 */
+	/* Where the received data is once the call has ended: in `data` or in
+	 * `spare`. */
 	const void *found;
 	size_t got;
 };

@@ -11,11 +11,9 @@
 struct exclusive {
 	struct mount *mount;
 	struct worker_thread thread;
-	/*
-	 * Before mount(2), the mount uses a separate session to become the
+	/* Before mount(2), the mount uses a separate session to become the
 	 * owner of its root directory. This is that session; 0 once it has
-	 * ended. No change of a file is sent in it.
-	 */
+	 * ended. No change of a file is sent in it. */
 	uint64_t first_session;
 	/* The cluster has confirmed the ownership for this process's
 	 * session. */
@@ -26,12 +24,10 @@ struct exclusive {
  * before it has a session. */
 void exclusive_init(struct exclusive *exclusive, struct mount *mount);
 
-/*
- * Makes a new mount the only owner of its root directory, and starts no thread.
+/* Makes a new mount the only owner of its root directory, and starts no thread.
  * If another mount owns the directory, this waits until that mount's session
  * ends. It fails if that mount renews its session, and so is alive. Prints any
- * error, and returns an exit status.
- */
+ * error, and returns an exit status. */
 int exclusive_take(struct exclusive *exclusive, const char *dir);
 
 /* Like exclusive_take(), for a stopped mount, through a separate connection

@@ -18,11 +18,9 @@
 #include "client/mount/inotify/inotify_thread.h"
 #include "client/lib/mountctl.h"
 
-/*
- * With this as its only argument, the new program makes a trial run before an
+/* With this as its only argument, the new program makes a trial run before an
  * upgrade. It checks that it could continue the mount from the state in shared
- * memory, prints HANDOVER_READY, and exits.
- */
+ * memory, prints HANDOVER_READY, and exits. */
 #define HANDOVER_TRIAL "--try-take-over"
 #define HANDOVER_READY "ready\n"
 
@@ -48,21 +46,17 @@ void handover_init(struct handover *handover, struct mount *mount,
 void handover_answer(struct handover *handover, const char *arguments,
 		     char reply[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * Makes a mount that has stopped after a failure work again, by executing the
+/* Makes a mount that has stopped after a failure work again, by executing the
  * mount's own program anew (revival.h). Returns only if that fails, and then
- * describes the failure in `reply`.
- */
+ * describes the failure in `reply`. */
 void handover_revive(struct handover *handover,
 		     char reply[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * Executes the new program if another thread has asked for a hand-over. The
+/* Executes the new program if another thread has asked for a hand-over. The
  * main thread calls this after REQUESTS_WAKE_SIGNAL. Only the main thread may
  * call execve(2). If another thread called it, the kernel would end the main
  * thread first. The child process that watches the mount would take that for a
- * crash, and restart the mount.
- */
+ * crash, and restart the mount. */
 void handover_execute_if_asked(struct handover *handover);
 
 /* Call when the mount ends. The main thread executes no program afterwards. */

@@ -1,5 +1,4 @@
-/*
- * raftfs-mount shows the cluster's file tree as a FUSE file system.
+/* raftfs-mount shows the cluster's file tree as a FUSE file system.
  *
  * Inode numbers are those of the cluster. The kernel asks for names and
  * attributes at every access. The mount answers from its cache (cache.h) or
@@ -46,10 +45,8 @@
 
 struct mount {
 	struct inodes inodes;
-	/*
-	 * The handle for calls that the mount makes by itself. Calls on behalf
-	 * of a program use mount_fs().
-	 */
+	/* The handle for calls that the mount makes by itself. Calls on behalf
+	 * of a program use mount_fs(). */
 	struct raftfs *fs;
 	struct cache cache;
 	struct invalidate invalidate;
@@ -70,26 +67,18 @@ struct mount {
 	struct stop_reports stop_reports;
 	struct roll_call roll_call;
 	struct atime atime;
-	/*
-	 * The thread that commits all unsent changes when the node is about to
-	 * stop (commit.h).
-	 */
+	/* The thread that commits all unsent changes when the node is about to
+	 * stop (commit.h). */
 	struct worker_thread committer;
-	/*
-	 * For how many seconds the kernel may cache attributes; with 0 it asks
-	 * every time.
-	 */
+	/* For how many seconds the kernel may cache attributes; with 0 it asks
+	 * every time. */
 	double attr_timeout_s;
 	bool sync_dio; /* do not use FUSE_CAP_ASYNC_DIO */
-	/*
-	 * The mount runs on a host that is not a node of the cluster
-	 * (remotemount.h).
-	 */
+	/* The mount runs on a host that is not a node of the cluster
+	 * (remotemount.h). */
 	bool remote;
-	/*
-	 * The cluster maps all users of this remote mount to one user, so the
-	 * kernel checks no permissions.
-	 */
+	/* The cluster maps all users of this remote mount to one user, so the
+	 * kernel checks no permissions. */
 	bool anonymous;
 };
 
@@ -100,8 +89,7 @@ extern const struct fuse_lowlevel_ops mount_ops;
 void mount_init(void *userdata, struct fuse_conn_info *conn);
 void mount_destroy(void *userdata);
 
-/*
- * Installs hooks that run around all calls to the node. Before a new session is
+/* Installs hooks that run around all calls to the node. Before a new session is
  * used, a hook checks whether other clients have changed files that have cached
  * writes (Q9).
  *
@@ -117,10 +105,8 @@ static inline struct mount *mount_of(fuse_req_t req)
 	return fuse_req_userdata(req);
 }
 
-/*
- * Returns who has sent the request. Use this in place of fuse_req_ctx(), whose
- * pid field holds only the mount's key for the request (base/requests.h).
- */
+/* Returns who has sent the request. Use this in place of fuse_req_ctx(), whose
+ * pid field holds only the mount's key for the request (base/requests.h). */
 static inline const struct request_info *mount_request(fuse_req_t req)
 {
 	return requests_find(fuse_req_ctx(req)->pid);
@@ -142,11 +128,9 @@ static inline struct raftfs_who mount_who(fuse_req_t req)
 	return (struct raftfs_who){caller->uid, caller->gid};
 }
 
-/*
- * Sets the request aside if `err` means that it must wait for another host's
+/* Sets the request aside if `err` means that it must wait for another host's
  * exclusive right (delegation) to a directory. The request is served again
- * later (M11). Returns true in that case, and `req` has then been freed.
- */
+ * later (M11). Returns true in that case, and `req` has then been freed. */
 bool mount_set_aside(fuse_req_t req, enum rfs_err err);
 
 /* Replies with the errno for `err`, or with 0, and logs unusual errors. A
@@ -155,12 +139,10 @@ bool mount_set_aside(fuse_req_t req, enum rfs_err err);
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
 
-/*
- * Returns an error if written data was lost, so that calls through the open
+/* Returns an error if written data was lost, so that calls through the open
  * file `fi` must fail (F11); otherwise RFS_ERR_OK. `fi` may be NULL. A request
  * that waits must call this afterwards, because data can be lost during the
- * wait.
- */
+ * wait. */
 RFS_MUST_USE enum rfs_err mount_check(fuse_req_t req,
 				      const struct fuse_file_info *fi,
 				      enum loss_call call);
@@ -172,11 +154,9 @@ RFS_MUST_USE enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs,
 					   uint64_t ino,
 					   const struct fuse_file_info *fi);
 
-/*
- * Gets an inode's attributes: from the mount's own copy under a directory
+/* Gets an inode's attributes: from the mount's own copy under a directory
  * delegation, from the cache, or from the cluster. They do not reflect
- * uncommitted data in the write cache. Returns STALE if the inode is gone.
- */
+ * uncommitted data in the write cache. Returns STALE if the inode is gone. */
 RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs,
 					uint64_t ino, struct raftfs_attr *attr);
 
@@ -230,20 +210,16 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 
 /* Sets up mount->pages. */
 void data_init(struct mount *mount);
-/*
- * Makes the kernel drop its pages of an inode, because they show data that was
- * lost (files.forget_pages). `ctx` is the mount.
- */
+/* Makes the kernel drop its pages of an inode, because they show data that was
+ * lost (files.forget_pages). `ctx` is the mount. */
 void data_forget_pages(void *ctx, uint64_t ino);
 /* These two rebuild the object of an open file or directory from the record
  * that an earlier process has left. */
 void data_resume(struct mount *mount, struct mountstate_open *record);
 void dir_resume(struct mountstate_open *record);
-/*
- * The mount's earlier process has saved a note about the listing of an open
+/* The mount's earlier process has saved a note about the listing of an open
  * directory. This gives the note to that directory; call it after dir_resume().
- * Returns true if the directory exists and has taken the note.
- */
+ * Returns true if the directory exists and has taken the note. */
 bool dir_adopt(struct mountstate_note *note);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);

@@ -1,5 +1,4 @@
-/*
- * The special rules of a mount on a remote client, a host that is not a node.
+/* The special rules of a mount on a remote client, a host that is not a node.
  *
  * Such a mount cannot read the shared memory in which a node announces changes.
  * So it caches answers only with -o lease, where the lease proves that they are
@@ -17,40 +16,31 @@
  * that the client's directory cannot be used: see raftfs_reason(). */
 RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
 
-/*
- * Like remotemount_init(), for a process that takes over the mount. It needs no
+/* Like remotemount_init(), for a process that takes over the mount. It needs no
  * connection, because the earlier process has saved the value of
- * mount->anonymous.
- */
+ * mount->anonymous. */
 void remotemount_resume(struct mount *mount, bool anonymous);
 
-/*
- * Sets up the mount's cache for a remote client. A cached answer is then used
+/* Sets up the mount's cache for a remote client. A cached answer is then used
  * only while a lease from the cluster (-o lease) proves that it is still right.
  */
 void remotemount_share(struct mount *mount);
 
-/*
- * Returns true if the node might refuse a lookup in this directory that the
+/* Returns true if the node might refuse a lookup in this directory that the
  * kernel allows. That can happen because the kernel lets root pass, while the
- * node may map root to another user.
- */
+ * node may map root to another user. */
 bool remotemount_hides(struct mount *mount, uint64_t dir);
 
-/*
- * Checks that the caller may open the file with these flags. Sets *version to
+/* Checks that the caller may open the file with these flags. Sets *version to
  * the file's version in the cluster. *version is not set if the mount has its
- * own copy of the file, under a directory delegation.
- */
+ * own copy of the file, under a directory delegation. */
 RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount,
 					   struct raftfs *fs, uint64_t ino,
 					   int flags, uint64_t *version);
 
-/*
- * Gets a ticket, the node's signed permission to use an inode number, for an
+/* Gets a ticket, the node's signed permission to use an inode number, for an
  * inode that was not reached by name. Returns STALE if this client may not
- * reach inodes by number (rule X2).
- */
+ * reach inodes by number (rule X2). */
 RFS_MUST_USE enum rfs_err remotemount_fetch_ticket(struct raftfs *fs,
 						   uint64_t ino);
 

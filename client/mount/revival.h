@@ -18,12 +18,10 @@
 void revival_answer(struct stopped *stopped, struct handover *handover,
 		    char reply[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * If the previous process has asked to revive the stopped mount, removes the
+/* If the previous process has asked to revive the stopped mount, removes the
  * old session's records from shared memory and returns true. Each process that
  * takes over the mount calls this after mountstate_resume(), and before any
- * other use of the records.
- */
+ * other use of the records. */
 bool revival_resume(const struct mount *mount);
 
 #endif

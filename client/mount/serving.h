@@ -1,7 +1,5 @@
-/*
- * Runs a mount's threads and its FUSE loop, from the first request to the end.
- * A process that takes over after an upgrade or a crash uses this too.
- */
+/* Runs a mount's threads and its FUSE loop, from the first request to the end.
+ * A process that takes over after an upgrade or a crash uses this too. */
 #ifndef RAFTFS_CLIENT_MOUNT_SERVING_H
 #define RAFTFS_CLIENT_MOUNT_SERVING_H
 
@@ -34,11 +32,9 @@ bool serving_may_lend(const struct options *options);
  * threads inherit that, so call it before any starts. */
 void serving_block_signals(void);
 
-/*
- * Serves FUSE requests until the unmount or a signal, and then commits the
+/* Serves FUSE requests until the unmount or a signal, and then commits the
  * unsent changes. Call it when the file system is mounted and the process is in
- * the background. Returns the exit status.
- */
+ * the background. Returns the exit status. */
 int serving_run(struct serving *serving);
 
 /* Makes the mount's options appear in `raftfs sessions`. Call it before the

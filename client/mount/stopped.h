@@ -25,36 +25,28 @@ struct stopped {
 	_Atomic bool has_ended_sessions;
 };
 
-/*
- * Starts the thread that cleans up when the mount stops after a failure. If the
+/* Starts the thread that cleans up when the mount stops after a failure. If the
  * mount has stopped already, the thread does so at once. Call it only after
- * fork(2).
- */
+ * fork(2). */
 void stopped_watch(struct stopped *stopped, struct mount *mount);
 
 /* Ends the thread of stopped_watch(). Call it after the unmount. */
 void stopped_fini(struct stopped *stopped);
 
-/*
- * Answers the control request MOUNTCTL_STATE, which asks whether the mount
- * works or has stopped.
- */
+/* Answers the control request MOUNTCTL_STATE, which asks whether the mount
+ * works or has stopped. */
 void stopped_answer(const struct stopped *stopped,
 		    char reply[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * Answers the control request MOUNTCTL_CHECK, which asks whether the mount can
- * reach its cluster. It may block for some seconds.
- */
+/* Answers the control request MOUNTCTL_CHECK, which asks whether the mount can
+ * reach its cluster. It may block for some seconds. */
 void stopped_check(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 
-/*
- * Saves the changes that can no longer be sent, as local files. `reply` holds
+/* Saves the changes that can no longer be sent, as local files. `reply` holds
  * the answer to a control request for a commit. If the mount has stopped, this
  * function replaces that answer by an error that says where the changes were
- * saved.
- */
+ * saved. */
 void stopped_amend(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES]);
 

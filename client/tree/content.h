@@ -1,7 +1,5 @@
-/*
- * Copies the content of one open file (struct handle) to another. Holes are not
- * read. They are written as zeros only if the destination is a stream.
- */
+/* Copies the content of one open file (struct handle) to another. Holes are not
+ * read. They are written as zeros only if the destination is a stream. */
 #ifndef RAFTFS_CLIENT_TREE_CONTENT_H
 #define RAFTFS_CLIENT_TREE_CONTENT_H
 
@@ -12,10 +10,8 @@
 /* A source file that is read once, in pieces, until the reads reach its end. */
 struct content {
 	const struct handle *from; /* borrowed */
-	/*
-	 * A progress counter to which the copied bytes are added, holes
-	 * included. May be NULL.
-	 */
+	/* A progress counter to which the copied bytes are added, holes
+	 * included. May be NULL. */
 	_Atomic uint64_t *done_bytes;
 	/* what this file has added to *done_bytes */
 	uint64_t counted_bytes;
@@ -44,18 +40,14 @@ RFS_MUST_USE enum rfs_err content_peek(struct content *content,
 				       bool keeps_holes, const uint8_t **data,
 				       size_t *bytes);
 
-/*
- * Makes the content of `to` equal to the source's; to->attr.size must be up to
+/* Makes the content of `to` equal to the source's; to->attr.size must be up to
  * date. If both files are in the cluster, they share the data. With `yields`, a
- * termination signal ends the copy early (interrupt.h).
- */
+ * termination signal ends the copy early (interrupt.h). */
 RFS_MUST_USE enum rfs_err content_copy_to(struct content *content,
 					  struct handle *to, bool yields);
 
-/*
- * Copies a whole file in one call: content_begin(), content_copy_to() and
- * content_end().
- */
+/* Copies a whole file in one call: content_begin(), content_copy_to() and
+ * content_end(). */
 RFS_MUST_USE enum rfs_err content_copy_file(const struct handle *from,
 					    struct handle *to, bool yields);
 

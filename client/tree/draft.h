@@ -23,18 +23,15 @@ struct draft {
 	bool delays_signals;
 };
 
-/*
- * Creates the new file in `dir`. `as` gives its type and attributes, and
+/* Creates the new file in `dir`. `as` gives its type and attributes, and
  * link_target the target of a symbolic link. A directory cannot be a draft.
- * After an error draft_end() is allowed, but not needed.
- */
+ * After an error draft_end() is allowed, but not needed. */
 RFS_MUST_USE enum rfs_err draft_begin(struct draft *draft,
 				      const struct handle *dir,
 				      const struct raftfs_new *as,
 				      const char *link_target);
 
-/*
- * Like draft_begin(), but the draft is a new hard link to the existing `file`.
+/* Like draft_begin(), but the draft is a new hard link to the existing `file`.
  */
 RFS_MUST_USE enum rfs_err draft_begin_link(struct draft *draft,
 					   const struct handle *dir,

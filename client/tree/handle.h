@@ -1,5 +1,4 @@
-/*
- * A handle is an open file or directory, either on this host or in the cluster.
+/* A handle is an open file or directory, either on this host or in the cluster.
  * Commands that copy files use the same operations for both.
  *
  * A handle stays with its inode, whatever happens to the names that led to it.
@@ -45,30 +44,24 @@ struct handle_data {
 	size_t count;
 };
 
-/*
- * The operations on a handle. They are implemented for files of this host and
+/* The operations on a handle. They are implemented for files of this host and
  * for files of the cluster. Unless stated, an operation behaves as the function
- * of raftfs.h with that name.
- */
+ * of raftfs.h with that name. */
 struct handle_ops {
-	/*
-	 * Opens `name` in `dir`. `seen`, if not NULL, has the attributes that a
+	/* Opens `name` in `dir`. `seen`, if not NULL, has the attributes that a
 	 * directory listing gave for the name. The result is then STALE unless
-	 * the file still has that type.
-	 */
+	 * the file still has that type. */
 	enum rfs_err (*open)(const struct handle *dir, const char *name,
 			     const struct raftfs_attr *seen,
 			     enum handle_use use, struct handle *file);
 	void (*close)(struct handle *file);
 	enum rfs_err (*list)(const struct handle *dir, struct listing *listing);
 
-	/*
-	 * Creates and opens a file of the type in as->mode. Returns EXIST if
+	/* Creates and opens a file of the type in as->mode. Returns EXIST if
 	 * the name is taken. Without a name, it creates a regular file that
 	 * disappears with its handle unless link() names it; NOTSUP if that is
 	 * not possible. For a file of this host, the owner and times in `as`
-	 * are ignored.
-	 */
+	 * are ignored. */
 	enum rfs_err (*make)(const struct handle *dir, const char *name,
 			     const struct raftfs_new *as,
 			     const char *link_target, struct handle *file);
@@ -106,19 +99,15 @@ struct handle_ops {
 	 * instead. */
 	enum rfs_err (*punch)(const struct handle *file,
 			      struct raftfs_stretch stretch);
-	/*
-	 * flush() reports the write errors that close(2) would report. sync()
-	 * is like fsync(2).
-	 */
+	/* flush() reports the write errors that close(2) would report. sync()
+	 * is like fsync(2). */
 	enum rfs_err (*flush)(const struct handle *file);
 	enum rfs_err (*sync)(const struct handle *file);
 };
 
-/*
- * Returns a handle for an inode of the cluster; it needs no handle_close(). If
+/* Returns a handle for an inode of the cluster; it needs no handle_close(). If
  * it only serves as a directory in which names are created, attr->ino is the
- * only attribute needed.
- */
+ * only attribute needed. */
 struct handle handle_of_inode(struct raftfs *fs, struct raftfs_who who,
 			      const struct raftfs_attr *attr);
 
@@ -126,26 +115,20 @@ struct handle handle_of_inode(struct raftfs *fs, struct raftfs_who who,
 RFS_MUST_USE enum rfs_err handle_open_start(struct raftfs *fs, bool is_absolute,
 					    struct handle *dir);
 
-/*
- * Duplicates a descriptor, such as standard input, and opens the copy as a
- * handle that is read or written in order.
- */
+/* Duplicates a descriptor, such as standard input, and opens the copy as a
+ * handle that is read or written in order. */
 RFS_MUST_USE enum rfs_err handle_open_stream(int fd, struct handle *file);
 
-/*
- * Returns true if the symbolic links in this directory are made by the kernel,
+/* Returns true if the symbolic links in this directory are made by the kernel,
  * as in /proc/self/fd. Their text need not be a path; only
- * handle_open_through() follows them.
- */
+ * handle_open_through() follows them. */
 bool handle_is_of_proc(const struct handle *dir);
 RFS_MUST_USE enum rfs_err handle_open_through(const struct handle *dir,
 					      const char *name,
 					      struct handle *file);
 
-/*
- * Opens a file of this host again, to read or write it in order. `file` was
- * opened with HANDLE_LOOK, which gives no access to the content.
- */
+/* Opens a file of this host again, to read or write it in order. `file` was
+ * opened with HANDLE_LOOK, which gives no access to the content. */
 RFS_MUST_USE enum rfs_err handle_reopen(const struct handle *file,
 					enum handle_use use,
 					struct handle *stream);
@@ -162,45 +145,35 @@ static inline bool handle_is_open(const struct handle *file)
 	return file->ops != NULL;
 }
 
-/*
- * Returns true if both handles refer to the same inode, also if one reaches it
- * through a raftfs mount.
- */
+/* Returns true if both handles refer to the same inode, also if one reaches it
+ * through a raftfs mount. */
 bool handle_is_same(const struct handle *a, const struct handle *b);
 
-/*
- * Gives a file of the cluster the owner, mode and times of *want, where
+/* Gives a file of the cluster the owner, mode and times of *want, where
  * file->attr differs. A change of owner removes capabilities, so set extended
- * attributes afterwards.
- */
+ * attributes afterwards. */
 RFS_MUST_USE enum rfs_err handle_match_attr(struct handle *file,
 					    const struct raftfs_attr *want);
 
-/*
- * Gives `to` the extended attributes of `from`, and no others. If
+/* Gives `to` the extended attributes of `from`, and no others. If
  * `keeps_privileges` is false, attributes that are valid only for the file's
- * present content, such as capabilities, are left out.
- */
+ * present content, such as capabilities, are left out. */
 RFS_MUST_USE enum rfs_err handle_match_xattrs(const struct handle *from,
 					      const struct handle *to,
 					      bool keeps_privileges);
 
 /* --- errors: each thread remembers the cause of its last one --- */
 
-/*
- * These three record the cause of an error for handle_take_cause(). Each
- * returns the error, for the caller to pass on.
- */
+/* These three record the cause of an error for handle_take_cause(). Each
+ * returns the error, for the caller to pass on. */
 enum rfs_err handle_error_of_host(void); /* reads errno */
 enum rfs_err handle_error_of_cluster(enum rfs_err err);
 enum rfs_err handle_refuse(enum rfs_err err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/*
- * Returns the recorded cause of this thread's last error, to be printed instead
+/* Returns the recorded cause of this thread's last error, to be printed instead
  * of the generic text for `err`. If it returns NULL, raftfs_reason() has any
- * further details.
- */
+ * further details. */
 const char *handle_take_cause(enum rfs_err err);
 
 #endif

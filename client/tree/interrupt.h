@@ -11,11 +11,9 @@ enum interrupt_delay {
 	INTERRUPT_TO_FINISH,   /* delays the signal without a time limit */
 };
 
-/*
- * Begins to delay the termination signals. Returns false if a signal has come
+/* Begins to delay the termination signals. Returns false if a signal has come
  * already. The caller must then neither start its work nor call
- * interrupt_delay_end().
- */
+ * interrupt_delay_end(). */
 bool interrupt_delay_begin(enum interrupt_delay delay);
 void interrupt_delay_end(enum interrupt_delay delay);
 

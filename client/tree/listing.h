@@ -9,10 +9,8 @@
 struct listing_entry {
 	char *name; /* owned by the listing */
 	struct raftfs_attr attr;
-	/*
-	 * True if the file certainly has no extended attributes; false if it
-	 * may have some.
-	 */
+	/* True if the file certainly has no extended attributes; false if it
+	 * may have some. */
 	bool lacks_xattrs;
 };
 
@@ -20,8 +18,7 @@ struct listing {
 	struct listing_entry *entries;
 	size_t count;
 	size_t room;
-	/*
-	 * The directory has further entries. Set only by listing_read_more().
+	/* The directory has further entries. Set only by listing_read_more().
 	 */
 	bool has_more;
 	uint64_t cookie;
@@ -39,10 +36,8 @@ RFS_MUST_USE enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
 					    struct listing *listing);
 void listing_free(struct listing *listing);
 
-/*
- * To build a listing from another source than the cluster, call listing_add()
- * for each name, and then listing_sort().
- */
+/* To build a listing from another source than the cluster, call listing_add()
+ * for each name, and then listing_sort(). */
 RFS_MUST_USE enum rfs_err listing_add(struct listing *listing, const char *name,
 				      const struct raftfs_attr *attr);
 void listing_sort(struct listing *listing);

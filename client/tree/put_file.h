@@ -19,11 +19,9 @@
 #include "client/tree/handle.h"
 
 struct put_file_order {
-	/*
-	 * The source: a regular file or a stream that is open for reading, or a
+	/* The source: a regular file or a stream that is open for reading, or a
 	 * file of any other type but a directory. A stream has no mode or times
-	 * to copy.
-	 */
+	 * to copy. */
 	const struct handle *from;
 	const struct handle *dir;
 	const char *name;
@@ -42,35 +40,27 @@ struct put_file_order {
 RFS_MUST_USE enum rfs_err put_file_check(const struct put_file_order *order);
 RFS_MUST_USE enum rfs_err put_file_run(struct put_file_order *order);
 
-/*
- * Returns the permission bits that a copy of `from` gets; *copy has the copy's
+/* Returns the permission bits that a copy of `from` gets; *copy has the copy's
  * owner and group. As with cp -p, the set-id bits are kept only if that owner
- * or group is the same as the source's.
- */
+ * or group is the same as the source's. */
 uint32_t put_file_mode(const struct raftfs_attr *from,
 		       const struct raftfs_attr *copy);
 
-/*
- * Gives the copy the mode that put_file_mode() returns, and with copies_times
- * the times of `from`. Attributes that are already equal are not set.
- */
+/* Gives the copy the mode that put_file_mode() returns, and with copies_times
+ * the times of `from`. Attributes that are already equal are not set. */
 RFS_MUST_USE enum rfs_err put_file_attributes(struct handle *copy,
 					      const struct raftfs_attr *from,
 					      bool copies_times);
 
-/*
- * Overwrites the existing inode `to` with the content of `from`, and leaves it
+/* Overwrites the existing inode `to` with the content of `from`, and leaves it
  * without set-id bits. Termination signals are delayed until the copy ends. If
- * possible, a lack of space is reported before anything changes.
- */
+ * possible, a lack of space is reported before anything changes. */
 RFS_MUST_USE enum rfs_err put_file_overwrite(const struct handle *from,
 					     struct handle *to);
 
-/*
- * Returns ACCESS if another user could have put the existing file `old` into a
+/* Returns ACCESS if another user could have put the existing file `old` into a
  * directory such as /tmp, in order to receive the data. Linux has that rule for
- * open(2): fs.protected_regular.
- */
+ * open(2): fs.protected_regular. */
 RFS_MUST_USE enum rfs_err put_file_check_sticky(const struct handle *dir,
 						const struct handle *old);
 

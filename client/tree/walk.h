@@ -17,33 +17,26 @@
 #include "client/tree/place.h"
 #include "common/os/pool.h"
 
-/*
- * One name that the walk visits, in the source tree, the target tree, or both.
- * The walk closes its handles when it has finished with the name.
- */
+/* One name that the walk visits, in the source tree, the target tree, or both.
+ * The walk closes its handles when it has finished with the name. */
 struct walk_item {
 	struct pool_task task;
 	struct handle from; /* not open if the source lacks the name */
 	struct handle to;   /* not open if the target lacks the name */
-	/*
-	 * The directory that contains `to`. A starting path such as "/" has no
-	 * such directory, and no name.
-	 */
+	/* The directory that contains `to`. A starting path such as "/" has no
+	 * such directory, and no name. */
 	const struct handle *dir;
 	const char *name;
 	const char *from_path, *to_path; /* valid during a callback */
 	bool is_new;			 /* `to` is a directory just made */
 	bool source_failed;		 /* the error is about from_path */
-	/*
-	 * The listing showed that `from`, if there is one, has no extended
-	 * attributes.
-	 */
+	/* The listing showed that `from`, if there is one, has no extended
+	 * attributes. */
 	bool lacks_xattrs;
 	/* levels below the path given to walk_add(); 0 for that path */
 	size_t depth;
 	struct walk_item *parent;
-	/*
-	 * Data of the callbacks in struct walk_verb. It is freed with the item.
+	/* Data of the callbacks in struct walk_verb. It is freed with the item.
 	 */
 	void *own;
 
@@ -62,26 +55,20 @@ struct walk;
 struct walk_verb {
 	unsigned int threads;
 	bool visits_extra; /* also visit names that only the target has */
-	/*
-	 * If not 0, directories are listed in batches of about this many names.
+	/* If not 0, directories are listed in batches of about this many names.
 	 * That is allowed only if the walk has one thread, no source tree, and
-	 * a target tree in the cluster.
-	 */
+	 * a target tree in the cluster. */
 	size_t batch_names;
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
-	/*
-	 * The remaining callbacks may be NULL. choose() supplies the sorted
+	/* The remaining callbacks may be NULL. choose() supplies the sorted
 	 * names of a source directory, in place of its listing. It may supply
 	 * inodes from both the present tree and an earlier one, such as a
 	 * snapshot. The source may then contain directories that are also in
-	 * the target.
-	 */
+	 * the target. */
 	enum rfs_err (*choose)(struct walk *walk, const struct walk_item *dir,
 			       struct listing *names);
-	/*
-	 * In a walk of one tree, this gets the listing of each directory before
-	 * its names are visited. It may reorder the names, and remove some.
-	 */
+	/* In a walk of one tree, this gets the listing of each directory before
+	 * its names are visited. It may reorder the names, and remove some. */
 	void (*listed)(struct walk *walk, const struct walk_item *dir,
 		       struct listing *names);
 	enum rfs_err (*leave)(struct walk *walk, struct walk_item *item);
@@ -93,10 +80,8 @@ struct walk_verb {
 /* A walk reports failures and progress here. The callbacks get this struct. */
 struct walk_report {
 	void (*fail)(void *report, const char *path, enum rfs_err err);
-	/*
-	 * Called periodically during walk_wait(), to show progress. May be
-	 * NULL.
-	 */
+	/* Called periodically during walk_wait(), to show progress. May be
+	 * NULL. */
 	void (*tick)(void *report);
 	/* use one thread, whatever walk_verb.threads says */
 	bool is_in_order;
@@ -119,11 +104,9 @@ struct walk {
 RFS_MUST_USE bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 			     struct walk_report *report, void *ctx);
 
-/*
- * Adds a pair of paths at which the walk starts. The walk takes over and closes
+/* Adds a pair of paths at which the walk starts. The walk takes over and closes
  * `from`, which need not be open, and the handles of `to`. Call it only from
- * the thread that began the walk.
- */
+ * the thread that began the walk. */
 void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	      struct place *to, const char *to_path);
 
@@ -131,32 +114,24 @@ void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 void walk_tree(const struct walk_verb *verb, struct walk_report *report,
 	       void *ctx, struct handle top, const char *path);
 
-/*
- * Call it from visit() when item->to is a directory. The walk then visits the
+/* Call it from visit() when item->to is a directory. The walk then visits the
  * names in item->to, and in item->from if that is a directory too. Afterwards
- * it calls leave(), unless this function fails.
- */
+ * it calls leave(), unless this function fails. */
 RFS_MUST_USE enum rfs_err walk_descend(struct walk *walk,
 				       struct walk_item *item);
 
-/*
- * Looks item->to up by name again; call it after STALE. A user other than root
+/* Looks item->to up by name again; call it after STALE. A user other than root
  * may use an inode number only after looking its name up. Only a limited number
  * of lookups is remembered, so an old one must be repeated (raftfs.h, "by
- * inode").
- */
+ * inode"). */
 RFS_MUST_USE enum rfs_err walk_reach_again(const struct walk_item *item);
 
-/*
- * Removes item->to from its directory. Use it as walk_verb.leave to remove a
- * tree.
- */
+/* Removes item->to from its directory. Use it as walk_verb.leave to remove a
+ * tree. */
 enum rfs_err walk_remove(struct walk *walk, struct walk_item *item);
 
-/*
- * Gives the owner write permission on a read-only directory, so that names in
- * it can be changed.
- */
+/* Gives the owner write permission on a read-only directory, so that names in
+ * it can be changed. */
 RFS_MUST_USE enum rfs_err walk_make_writable(struct handle *dir);
 
 /* Wait for all that was added; walk_end() also ends the threads. */

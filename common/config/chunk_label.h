@@ -21,30 +21,22 @@
 #define CHUNK_LABEL_MOVING "recovered"
 
 struct chunk_label {
-	/*
-	 * A random number that identifies the node's data_dir. All disks that
-	 * this data_dir has used have the same number.
-	 */
+	/* A random number that identifies the node's data_dir. All disks that
+	 * this data_dir has used have the same number. */
 	uint64_t owner;
-	/*
-	 * A random number that identifies this disk. It is drawn anew whenever
-	 * the node accepts the disk.
-	 */
+	/* A random number that identifies this disk. It is drawn anew whenever
+	 * the node accepts the disk. */
 	uint64_t disk;
-	/*
-	 * A counter that grows while chunks are written, so it shows how recent
-	 * the disk's content is.
-	 */
+	/* A counter that grows while chunks are written, so it shows how recent
+	 * the disk's content is. */
 	uint64_t serial;
 	uint32_t node;
 	char cluster[CONFIG_NAME_MAX];
 	char name[CONFIG_NAME_MAX];
 };
 
-/*
- * Reads the label from dir/file. Errors: NOENT, CORRUPT, or IO with errno set.
- * They are not logged.
- */
+/* Reads the label from dir/file. Errors: NOENT, CORRUPT, or IO with errno set.
+ * They are not logged. */
 RFS_MUST_USE enum rfs_err chunk_label_load(const char *dir, const char *file,
 					   struct chunk_label *label);
 

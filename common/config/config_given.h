@@ -1,8 +1,6 @@
-/*
- * Reads one part of a configuration, such as a single file, and tells which
+/* Reads one part of a configuration, such as a single file, and tells which
  * options it sets. The checks that need the whole configuration are skipped.
- * Only config*.c include this.
- */
+ * Only config*.c include this. */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_GIVEN_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_GIVEN_H
 
@@ -22,10 +20,8 @@ enum config_part {
 	CONFIG_PART_CONF_D, /* only conf.d beside that file */
 };
 
-/*
- * Reads one part of a configuration into *given. On failure it prints the
- * errors and returns false.
- */
+/* Reads one part of a configuration into *given. On failure it prints the
+ * errors and returns false. */
 RFS_MUST_USE bool config_given_read(enum config_part part, const char *from,
 				    struct config_given *given);
 

@@ -27,10 +27,8 @@
  * and commas separate servers. Returns NULL if no server is left. */
 const char *config_servers_next_word(char **rest);
 
-/*
- * These two convert the list of servers from text and to text. If the text is
- * invalid, config_servers_parse() returns false and fills in `reason`.
- */
+/* These two convert the list of servers from text and to text. If the text is
+ * invalid, config_servers_parse() returns false and fills in `reason`. */
 bool config_servers_parse(const char *text, struct config_servers *place,
 			  char reason[CONFIG_SERVERS_REASON_BYTES]);
 void config_servers_format(const struct config_servers *servers,

@@ -1,5 +1,4 @@
-/*
- * Recognizes the configuration of a single host that runs raftfs only to
+/* Recognizes the configuration of a single host that runs raftfs only to
  * synchronize its clock.
  *
  * Such a file names an external time source, but has no `self` and no node or

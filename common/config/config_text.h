@@ -24,10 +24,8 @@
 
 struct config_place {
 	int file; /* index into config_source.files */
-	/*
-	 * The line number; 0 for the file as a whole, or for an option that is
-	 * not set.
-	 */
+	/* The line number; 0 for the file as a whole, or for an option that is
+	 * not set. */
 	int line;
 };
 
@@ -38,10 +36,8 @@ struct config_section {
 	struct config_place place;
 };
 
-/*
- * All node sections, or all client sections. These have a title, as in node
- * "n1" { ... }.
- */
+/* All node sections, or all client sections. These have a title, as in node
+ * "n1" { ... }. */
 struct config_titled {
 	struct config_section list[CONFIG_CLIENTS_MAX];
 	int count;
@@ -60,11 +56,9 @@ struct config_source {
 	/* The sections without a title. */
 	struct config_section sections[CONFIG_SECTIONS_MAX];
 	int section_count;
-	/*
-	 * File and line at which each option was set. The first index selects
+	/* File and line at which each option was set. The first index selects
 	 * the node or client section, and the second the option in
-	 * config_options[].
-	 */
+	 * config_options[]. */
 	struct config_place set[CONFIG_CLIENTS_MAX][CONFIG_OPTIONS_MAX];
 };
 
@@ -72,43 +66,33 @@ struct config_source {
  * and returns -1. */
 int config_source_add(struct config_source *source, const char *path);
 
-/*
- * Checks the syntax of one file's NUL-terminated text, and rewrites the text in
- * place so that libconfuse can parse it.
- */
+/* Checks the syntax of one file's NUL-terminated text, and rewrites the text in
+ * place so that libconfuse can parse it. */
 void config_text_check(struct config_source *source, int file, char *text);
 
-/*
- * Returns the list of node sections or of client sections, as `section` says.
- * Returns NULL for any other section.
- */
+/* Returns the list of node sections or of client sections, as `section` says.
+ * Returns NULL for any other section. */
 struct config_titled *config_source_titled(struct config_source *source,
 					   const char *section);
 
 /* Returns the index of the section with this title in titled->list, or -1. */
 int config_titled_find(const struct config_titled *titled, const char *title);
 
-/*
- * Returns the file and line at which an option was set; the line is 0 if it was
+/* Returns the file and line at which an option was set; the line is 0 if it was
  * not set. `instance` is the index of the node or client section, or -1 for
- * other options.
- */
+ * other options. */
 struct config_place *config_source_option(struct config_source *source,
 					  const struct option *option,
 					  int instance);
 
-/*
- * Reports the error "file:line: where: reason" through source->errors, and sets
- * source->bad.
- */
+/* Reports the error "file:line: where: reason" through source->errors, and sets
+ * source->bad. */
 void config_fault(struct config_source *source, struct config_place place,
 		  const char *where, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
-/*
- * Like config_fault(), for an error in one option. The message names the
- * option's line, or the start of its section if the option was not set.
- */
+/* Like config_fault(), for an error in one option. The message names the
+ * option's line, or the start of its section if the option was not set. */
 void config_option_fault(struct config_source *source,
 			 const struct option *option, int instance,
 			 const char *format, ...)

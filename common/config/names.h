@@ -31,20 +31,16 @@
 #define NAMES_ADDRESSES_MAX 8
 #define NAMES_ADDRESS_BYTES RESOLVER_ADDRESS_BYTES
 
-/*
- * Picks the address of `host` for the next attempt to connect. On entry,
+/* Picks the address of `host` for the next attempt to connect. On entry,
  * `address` has that of the last attempt, or "", and `failed` says whether that
  * attempt failed. The same address is used again, unless it has failed or no
  * longer belongs to the name. Returns false, with `address` "", if no address
- * is known.
- */
+ * is known. */
 bool names_pick(const char *host, bool failed,
 		char address[NAMES_ADDRESS_BYTES]);
 
-/*
- * Returns the i-th known address of the host; NULL after the last. The text is
- * valid until the event loop runs again.
- */
+/* Returns the i-th known address of the host; NULL after the last. The text is
+ * valid until the event loop runs again. */
 const char *names_address(const char *host, uint32_t i);
 
 /* Returns why the last lookup failed, such as "no such name", or NULL if it did
@@ -54,20 +50,16 @@ const char *names_fault(const char *host);
 /* Returns true while no lookup of the name has ended yet. */
 bool names_is_pending(const char *host);
 
-/*
- * Asks for a new lookup of the name, without waiting for it. A name is looked
- * up at most once a second.
- */
+/* Asks for a new lookup of the name, without waiting for it. A name is looked
+ * up at most once a second. */
 void names_ask(const char *host);
 
 /* From now on names_ask() calls this instead of notifying the supervisor. */
 void names_ask_by(void (*ask)(const char *host));
 
-/*
- * Returns the numeric address at which this node listens, given the `host` in
+/* Returns the numeric address at which this node listens, given the `host` in
  * its section. If `host` is a name, the result is the wildcard address, unless
- * names_set_listen() has set another.
- */
+ * names_set_listen() has set another. */
 const char *names_listen(const char *host);
 
 /* ---- for the process that looks names up ---- */
@@ -77,11 +69,9 @@ const char *names_listen(const char *host);
 void names_serve(struct ev_loop *loop, void (*changed)(void *ctx), void *ctx);
 void names_stop(void);
 
-/*
- * Both start lookups for the host names in the configuration that have no
+/* Both start lookups for the host names in the configuration that have no
  * address yet. names_await() also waits up to a second for the answers; it is
- * for the start of a program, before names_serve().
- */
+ * for the start of a program, before names_serve(). */
 void names_ask_missing(const struct config *config);
 void names_await(const struct config *config);
 
@@ -94,10 +84,8 @@ uint64_t names_generation(void);
 /* Returns a descriptor with a copy of the table, which the caller closes. Logs
  * an error and returns -1 on failure. */
 int names_export(void);
-/*
- * Replaces this process's table of addresses by the copy in `fd`, which
- * names_export() has made. fd is borrowed. Errors are logged.
- */
+/* Replaces this process's table of addresses by the copy in `fd`, which
+ * names_export() has made. fd is borrowed. Errors are logged. */
 void names_import(int fd);
 
 #endif

@@ -4,11 +4,9 @@
 
 #include <stdint.h>
 
-/*
- * Returns a number that identifies this boot and time namespace, or 0 if
+/* Returns a number that identifies this boot and time namespace, or 0 if
  * unknown. Readings of the monotonic clocks are comparable while it stays the
- * same. It reads /proc, so call it before entering any sandbox.
- */
+ * same. It reads /proc, so call it before entering any sandbox. */
 uint32_t boot_hash(void);
 
 #endif

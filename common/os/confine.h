@@ -1,5 +1,4 @@
-/*
- * Sandboxes a daemon: it gives up the files that it never opens and the system
+/* Sandboxes a daemon: it gives up the files that it never opens and the system
  * calls that it never makes. An attacker who controls the daemon can use only
  * the rest.
  *
@@ -38,10 +37,8 @@ void confine_files(const struct confine_path *paths);
 #define CONFINE_AUTHORITIES 6
 void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
 
-/*
- * Use this instead of "socket" in the list for confine_calls(). It allows
- * socket(2), but not for stream sockets.
- */
+/* Use this instead of "socket" in the list for confine_calls(). It allows
+ * socket(2), but not for stream sockets. */
 #define CONFINE_DATAGRAMS "socket for datagrams"
 /* Like CONFINE_DATAGRAMS, but allows TCP too. Unix stream sockets stay
  * forbidden. */
@@ -60,21 +57,17 @@ void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
  */
 void confine_calls(const char *const *calls);
 
-/*
- * A weaker sandbox for a root process that starts mounts; use it instead of
+/* A weaker sandbox for a root process that starts mounts; use it instead of
  * confine_files() and confine_calls(). Those would not work: Landlock forbids
  * mounting, and a mount's process inherits each restriction, even across
  * upgrades. So this removes only the capabilities and system calls that no
  * mount can need. Those calls fail with EPERM. Call it before there are
- * threads.
- */
+ * threads. */
 void confine_mounter(void);
 
-/*
- * Returns a description of the sandbox for status output, such as "35 system
+/* Returns a description of the sandbox for status output, such as "35 system
  * calls; files by landlock 7". It also names the restrictions that are off.
- * Never NULL.
- */
+ * Never NULL. */
 const char *confine_text(void);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Lock files that keep two instances of the same program out of one data
+/* Lock files that keep two instances of the same program out of one data
  * directory.
  *
  * The supervisor and each daemon that writes have separate lock files. So a

@@ -1,5 +1,4 @@
-/*
- * A helper is a child process that serves its parent over a socket, and ends
+/* A helper is a child process that serves its parent over a socket, and ends
  * with it.
  *
  * Daemons use a helper for work that their sandbox forbids. For example, a
@@ -32,10 +31,8 @@ RFS_MUST_USE bool helper_start(struct helper *helper, const char *name,
  * code, or -1 if it was killed. */
 int helper_end(struct helper *helper);
 
-/*
- * Send and receive exactly `bytes` over a SOCK_STREAM socket, in the parent or
- * the helper. Both block, and return false if the other process is gone.
- */
+/* Send and receive exactly `bytes` over a SOCK_STREAM socket, in the parent or
+ * the helper. Both block, and return false if the other process is gone. */
 RFS_MUST_USE bool helper_send(const struct helper *helper, const void *data,
 			      size_t bytes);
 RFS_MUST_USE bool helper_receive(const struct helper *helper, void *data,

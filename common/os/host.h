@@ -15,10 +15,8 @@ bool host_is_numeric(const char *text);
  * names. */
 bool host_is_loopback(const char *address);
 
-/*
- * Returns true if the text is a link-local IPv6 address (fe80::/10) without a
- * zone, such as "%eth0".
- */
+/* Returns true if the text is a link-local IPv6 address (fe80::/10) without a
+ * zone, such as "%eth0". */
 bool host_needs_zone(const char *text);
 
 /* Returns true if listeners at these two hosts of this machine may conflict:
@@ -30,11 +28,9 @@ bool host_may_overlap(const char *a, const char *b);
  * Returns false if the text is neither. */
 bool host_canonical(const char *text, char host[HOST_BYTES]);
 
-/*
- * Splits the text into host and port. It accepts "HOST", "HOST:PORT", "[IPV6]",
+/* Splits the text into host and port. It accepts "HOST", "HOST:PORT", "[IPV6]",
  * "[IPV6]:PORT" and a bare IPv6 address. *port stays as it is if the text has
- * none. Returns an error text, or NULL on success.
- */
+ * none. Returns an error text, or NULL on success. */
 const char *host_split(const char *text, char host[HOST_BYTES], uint16_t *port);
 
 #endif

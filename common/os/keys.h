@@ -37,11 +37,9 @@ RFS_MUST_USE enum rfs_err keys_generate(struct node_key *key);
 RFS_MUST_USE enum rfs_err keys_save(const char *path,
 				    const struct node_key *key);
 
-/*
- * Reads a key pair from its file. Returns NOENT, CORRUPT, or DENIED if others
+/* Reads a key pair from its file. Returns NOENT, CORRUPT, or DENIED if others
  * than the owner may read the file. Each error is logged, with the path and
- * what to do.
- */
+ * what to do. */
 RFS_MUST_USE enum rfs_err keys_load(const char *path, struct node_key *key);
 /* Like keys_load(), but also logs and returns DENIED if the public key is not
  * `expected`. */
@@ -63,11 +61,9 @@ RFS_MUST_USE enum rfs_err
 keys_verify(const uint8_t public_key[KEY_PUBLIC_BYTES], const void *message,
 	    size_t bytes, const uint8_t signature[KEY_SIGNATURE_BYTES]);
 
-/*
- * Computes a secret that this node and a peer share without exchanging a
+/* Computes a secret that this node and a peer share without exchanging a
  * message: X25519 of their two keys. Returns INVALID if the peer's key is not a
- * point of the curve. Wipe the secret after deriving keys from it.
- */
+ * point of the curve. Wipe the secret after deriving keys from it. */
 RFS_MUST_USE enum rfs_err
 keys_shared_secret(const struct node_key *key,
 		   const uint8_t peer_public[KEY_PUBLIC_BYTES],

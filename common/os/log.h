@@ -27,29 +27,23 @@ void log_init(const char *program, const char *node);
 void log_set_node(const char *node);
 void log_set_level(enum log_level level);
 
-/*
- * From now on lines go to syslog(3) instead of stderr, as "raftfs-mount[PID]:
- * node: text" with the facility daemon. Call it before other threads start.
- */
+/* From now on lines go to syslog(3) instead of stderr, as "raftfs-mount[PID]:
+ * node: text" with the facility daemon. Call it before other threads start. */
 void log_use_syslog(void);
 
 /* From now on this process also sends the text of each error to a socket, as
  * one packet and without waiting. Processes that it forks do not. */
 void log_copy_errors(int fd);
 
-/*
- * Parses the name of a level, from "error" to "debug". Returns false for any
- * other text.
- */
+/* Parses the name of a level, from "error" to "debug". Returns false for any
+ * other text. */
 bool log_level_parse(const char *text, enum log_level *level);
 
 void log_line(enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/*
- * Like log_line(), but without the rate limit and its lock, so that the handler
- * of SIGSYS can call it.
- */
+/* Like log_line(), but without the rate limit and its lock, so that the handler
+ * of SIGSYS can call it. */
 void log_unlimited(enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
@@ -59,11 +53,9 @@ void log_unlimited(enum log_level level, const char *format, ...)
 #define log_info(...)   log_line(LOG_LEVEL_INFO, __VA_ARGS__)
 #define log_debug(...)  log_line(LOG_LEVEL_DEBUG, __VA_ARGS__)
 
-/*
- * Prints a line to stderr for the user of a command. The line has no date or
+/* Prints a line to stderr for the user of a command. The line has no date or
  * program name, and is never filtered by level. `level` only sets the priority
- * if stderr is systemd's journal.
- */
+ * if stderr is systemd's journal. */
 void log_plain(enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 

@@ -12,17 +12,13 @@
 /* At start: note the path of standard error, if that is a regular file. */
 void logfile_remember(void);
 
-/*
- * If the log file was renamed or removed, opens the path that
+/* If the log file was renamed or removed, opens the path that
  * logfile_remember() has noted, as the new standard error. Returns true if
- * standard error is another file now. An error is logged to the old file.
- */
+ * standard error is another file now. An error is logged to the old file. */
 bool logfile_reopen(void);
 
-/*
- * Redirects standard error to `fd`, which is borrowed. Standard output is
- * redirected too if it was the same file. Other threads may log meanwhile.
- */
+/* Redirects standard error to `fd`, which is borrowed. Standard output is
+ * redirected too if it was the same file. Other threads may log meanwhile. */
 void logfile_adopt(int fd);
 
 #endif

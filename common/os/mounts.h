@@ -1,8 +1,6 @@
-/*
- * Reads the table of mounts (proc_pid_mountinfo(5)), as it is at mounts_open().
+/* Reads the table of mounts (proc_pid_mountinfo(5)), as it is at mounts_open().
  * Nothing here sends a request to a mounted file system, whose process may not
- * answer. Any thread may call.
- */
+ * answer. Any thread may call. */
 #ifndef RAFTFS_COMMON_OS_MOUNTS_H
 #define RAFTFS_COMMON_OS_MOUNTS_H
 
@@ -11,16 +9,12 @@
 
 #define MOUNTS_OWN    "/proc/self/mountinfo"
 #define MOUNTS_RAFTFS "fuse.raftfs"
-/*
- * Each file of a raftfs mount has this extended attribute, which listxattr(2)
+/* Each file of a raftfs mount has this extended attribute, which listxattr(2)
  * does not show. Its value is the path, in the cluster, of the directory that
- * was mounted.
- */
+ * was mounted. */
 #define MOUNTS_ROOT_XATTR "raftfs.root"
-/*
- * Another hidden attribute of each file. Its value is the configuration file,
- * cluster directory or sockets by which the mount has found its cluster.
- */
+/* Another hidden attribute of each file. Its value is the configuration file,
+ * cluster directory or sockets by which the mount has found its cluster. */
 #define MOUNTS_SOURCE_XATTR "raftfs.source"
 
 struct mounts {
@@ -39,10 +33,8 @@ struct mounts_entry {
  * not be closed. */
 bool mounts_open(struct mounts *mounts, const char *file);
 
-/*
- * Gets the next mount; returns false at the end. The last entry for a path is
- * its topmost mount.
- */
+/* Gets the next mount; returns false at the end. The last entry for a path is
+ * its topmost mount. */
 bool mounts_next(struct mounts *mounts, struct mounts_entry *entry);
 
 /* Returns true only the first time for each device, so that a file system with

@@ -23,11 +23,9 @@ struct pool *pool_new(unsigned int threads, pool_run *run, void *ctx);
 struct pool *pool_new_prepared(unsigned int threads, void (*prepare)(void),
 			       pool_run *run, void *ctx);
 
-/*
- * Puts the task at the front of the queue. Tasks that walk a tree then go depth
+/* Puts the task at the front of the queue. Tasks that walk a tree then go depth
  * first, which keeps few tasks waiting. Any thread may call it, also from
- * inside run().
- */
+ * inside run(). */
 void pool_add(struct pool *pool, struct pool_task *task);
 /* Like pool_add(), but puts the task at the end of the queue. */
 void pool_append(struct pool *pool, struct pool_task *task);
@@ -35,10 +33,8 @@ void pool_append(struct pool *pool, struct pool_task *task);
 /* Forget the tasks that have not begun. */
 void pool_cancel(struct pool *pool);
 
-/*
- * Waits until no task is queued or running. Meanwhile it calls tick(ctx) about
- * every 200 ms, unless tick is NULL.
- */
+/* Waits until no task is queued or running. Meanwhile it calls tick(ctx) about
+ * every 200 ms, unless tick is NULL. */
 void pool_drain(struct pool *pool, void (*tick)(void *ctx));
 
 /* Runs what is left, and ends the threads. NULL is allowed. */

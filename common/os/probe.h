@@ -7,10 +7,8 @@
 #define RAFTFS_COMMON_OS_PROBE_H
 
 #if __has_include(<sys/sdt.h>)
-/*
- * Pass probe arguments only as constants or in registers, because libbpf cannot
- * decode every memory operand.
- */
+/* Pass probe arguments only as constants or in registers, because libbpf cannot
+ * decode every memory operand. */
 #define STAP_SDT_ARG_CONSTRAINT nr
 #include <sys/sdt.h>
 #define PROBE1(name, a)	      DTRACE_PROBE1(raftfs, name, a)

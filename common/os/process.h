@@ -8,12 +8,10 @@
 
 #include "common/err.h"
 
-/*
- * Sends one sd_notify(3) datagram, such as "READY=1", to NOTIFY_SOCKET. Does
+/* Sends one sd_notify(3) datagram, such as "READY=1", to NOTIFY_SOCKET. Does
  * nothing if that variable is unset. The call does not block, so the datagram
  * is lost if the receiver's queue is full. The exception is READY=1, which is
- * sent only once: the call then waits for room, up to a second at a time.
- */
+ * sent only once: the call then waits for room, up to a second at a time. */
 void process_notify(const char *state);
 
 /* Sets umask 077 and no_new_privs, takes stdin from /dev/null, and ignores
@@ -32,10 +30,8 @@ RFS_MUST_USE enum rfs_err process_become(const char *user);
 RFS_MUST_USE enum rfs_err process_become_with(const char *user,
 					      uint64_t capabilities);
 
-/*
- * Reduces this process's ambient capabilities, so that the program that it
- * executes next gets only `capabilities` (bits 1 << CAP_...).
- */
+/* Reduces this process's ambient capabilities, so that the program that it
+ * executes next gets only `capabilities` (bits 1 << CAP_...). */
 void process_hand_down(uint64_t capabilities);
 
 /* Returns false if the text is not a possible process id. */

@@ -12,11 +12,9 @@
  * exist. */
 int64_t procinfo_cpu_ns(pid_t pid);
 
-/*
- * Returns true if a thread of the process is running or waits for a processor,
+/* Returns true if a thread of the process is running or waits for a processor,
  * also because its cgroup has used up its CPU quota. Returns false if that is
- * not known. This call allocates memory.
- */
+ * not known. This call allocates memory. */
 bool procinfo_is_busy(pid_t pid);
 
 /* Returns 0 if unknown. */

@@ -1,5 +1,4 @@
-/*
- * Reports the system calls that a daemon's seccomp filter (confine.h) refuses.
+/* Reports the system calls that a daemon's seccomp filter (confine.h) refuses.
  * Each is logged once by name, and reported to the supervisor for `raftfs
  * status`.
  *
@@ -22,12 +21,10 @@ bool refusals_catch(void);
  * Call it with each heartbeat, because a message may be lost. */
 void refusals_tell(void);
 
-/*
- * A set of refused system calls, by number. It serves a daemon's helper
+/* A set of refused system calls, by number. It serves a daemon's helper
  * process, which cannot report to the supervisor. The helper collects its
  * refused calls with refusals_get(), and its parent merges them with
- * refusals_add().
- */
+ * refusals_add(). */
 struct refusals {
 	bool call[REFUSALS_CALLS + 1];
 };

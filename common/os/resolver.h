@@ -1,5 +1,4 @@
-/*
- * Resolves host names to numeric addresses in the event loop, without threads
+/* Resolves host names to numeric addresses in the event loop, without threads
  * or blocking.
  *
  * c-ares reads /etc/hosts and asks the name servers of /etc/resolv.conf. It
@@ -21,10 +20,8 @@ struct resolver;
 struct resolver_lookup;
 
 struct resolver_answer {
-	/*
-	 * If count is 0, a static text that says why the lookup failed;
-	 * otherwise NULL.
-	 */
+	/* If count is 0, a static text that says why the lookup failed;
+	 * otherwise NULL. */
 	const char *why;
 	uint32_t count;
 	/* Canonical and distinct, the most promising first (RFC 6724). */
@@ -36,11 +33,9 @@ struct resolver *resolver_new(struct ev_loop *loop);
 /* Pending lookups end without a call of `done`. `resolver` may be NULL. */
 void resolver_free(struct resolver *resolver);
 
-/*
- * Starts a lookup of `host`. `done` is called once, from the event loop and
+/* Starts a lookup of `host`. `done` is called once, from the event loop and
  * never from within this call. The returned lookup is no longer valid by then.
- * A numeric host resolves to itself. Returns NULL if memory is lacking.
- */
+ * A numeric host resolves to itself. Returns NULL if memory is lacking. */
 struct resolver_lookup *
 resolver_lookup(struct resolver *resolver, const char *host,
 		void (*done)(void *ctx, const struct resolver_answer *answer),

@@ -19,11 +19,9 @@
 
 #define SECTORS_BYTES 4096
 
-/*
- * Like pread(2), but EIO means that the very sector at `offset` is unreadable,
+/* Like pread(2), but EIO means that the very sector at `offset` is unreadable,
  * and not one nearby. After an error, read-ahead is turned off for the
- * descriptor.
- */
+ * descriptor. */
 ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset);
 
 /* Reads up to the end of the range or of the file. Unreadable sectors give
@@ -32,11 +30,9 @@ ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset);
 ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,
 			     uint32_t *bad_count);
 
-/*
- * Like pwrite(2) and ftruncate(2), but an unreadable sector in their way is
+/* Like pwrite(2) and ftruncate(2), but an unreadable sector in their way is
  * first overwritten with zeros, which is logged. The file must have its own
- * checksums, so that readers notice that loss.
- */
+ * checksums, so that readers notice that loss. */
 ssize_t sectors_pwrite(int fd, const void *data, size_t bytes, off_t offset);
 int sectors_ftruncate(int fd, off_t bytes);
 
@@ -48,10 +44,8 @@ uint64_t sectors_bad_count(void);
 /* Counts an unreadable sector that was found by other means. */
 void sectors_note_bad(int fd, off_t offset);
 
-/*
- * These two drop the file, or a range of it, from the page cache, so that the
- * next reads come from the disk. Dirty and mapped pages stay.
- */
+/* These two drop the file, or a range of it, from the page cache, so that the
+ * next reads come from the disk. Dirty and mapped pages stay. */
 void sectors_drop_cache(int fd);
 void sectors_drop_range(int fd, off_t offset, off_t bytes);
 

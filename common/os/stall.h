@@ -6,10 +6,8 @@
 #include <ev.h>
 #include <stdint.h>
 
-/*
- * A stall of the event loop counts as long above this time, because it may
- * delay a heartbeat or the renewal of a lease.
- */
+/* A stall of the event loop counts as long above this time, because it may
+ * delay a heartbeat or the renewal of a lease. */
 #define STALL_LONG_NS INT64_C(50000000)
 
 struct stall {
@@ -22,11 +20,9 @@ struct stall {
 	int64_t awake_raw_ns;
 };
 
-/*
- * Starts measuring; call it before the loop's other watchers are started. This
+/* Starts measuring; call it before the loop's other watchers are started. This
  * module's two watchers run first after the loop wakes, and last before the
- * loop sleeps.
- */
+ * loop sleeps. */
 void stall_start(struct stall *stall, struct ev_loop *loop);
 void stall_stop(struct stall *stall, struct ev_loop *loop);
 

@@ -1,9 +1,7 @@
-/*
- * Families of system calls, for seccomp filters. A family contains the calls
+/* Families of system calls, for seccomp filters. A family contains the calls
  * that do the same work, among which the C library chooses by its version and
  * by the architecture. So a program's list of allowed calls (its calls.c) names
- * the family, and not the one call that strace showed.
- */
+ * the family, and not the one call that strace showed. */
 #ifndef RAFTFS_COMMON_OS_SYSCALLS_H
 #define RAFTFS_COMMON_OS_SYSCALLS_H
 

@@ -1,5 +1,4 @@
-/*
- * Reads the processor's time stamp counter (TSC), and tells whether it may be
+/* Reads the processor's time stamp counter (TSC), and tells whether it may be
  * used as a clock.
  *
  * That needs two conditions. The processor must guarantee that the counter runs

@@ -1,5 +1,4 @@
-/*
- * Notices that this virtual machine was migrated or restored, which must end
+/* Notices that this virtual machine was migrated or restored, which must end
  * its leases (rule I7b).
  *
  * At such an event the hypervisor changes a number in the VMClock device, the
@@ -20,39 +19,30 @@
 
 #include "common/units.h"
 
-/*
- * The time that is assumed to have passed during a migration of the virtual
- * machine. It is longer than any lease or session.
- */
+/* The time that is assumed to have passed during a migration of the virtual
+ * machine. It is longer than any lease or session. */
 #define VMCLOCK_LEAP_NS (NS_PER_SEC * 2 * 86400)
 
-/*
- * Maps the VMClock device at `path`, or a regular file with its layout. Does
+/* Maps the VMClock device at `path`, or a regular file with its layout. Does
  * nothing if one is mapped already, or if the path is empty. Call it before the
- * sandbox is set up.
- */
+ * sandbox is set up. */
 void vmclock_watch(const char *path);
 
-/*
- * Like vmclock_watch(), for programs that have no configuration. It finds the
+/* Like vmclock_watch(), for programs that have no configuration. It finds the
  * device by the symbolic link that timesyncd keeps in the directory of `file`.
  */
 void vmclock_watch_beside(const char *file);
 
-/*
- * Creates the symbolic link to the mapped VMClock device in run_dir, or removes
- * that link if no device is mapped.
- */
+/* Creates the symbolic link to the mapped VMClock device in run_dir, or removes
+ * that link if no device is mapped. */
 void vmclock_link(const char *run_dir);
 
-/*
- * These three handle a VMClock device that appears after the process has
+/* These three handle a VMClock device that appears after the process has
  * started. A process without a sandbox calls vmclock_retry(), which repeats the
  * last vmclock_watch() at most once a second. A sandboxed process calls
  * vmclock_adopt() with a borrowed descriptor from another process's
  * vmclock_open(). vmclock_open() also creates the link to the device in
- * run_dir, and returns -1 if there is no device.
- */
+ * run_dir, and returns -1 if there is no device. */
 void vmclock_retry(void);
 int vmclock_open(const char *path, const char *run_dir);
 void vmclock_adopt(int fd);
@@ -72,14 +62,11 @@ static inline bool vmclock_is_watched(void)
 	       NULL;
 }
 
-/*
- * Returns the device's disruption marker plus one, or 0 if no device is mapped.
- * The marker changes when the virtual machine is migrated or restored.
- */
+/* Returns the device's disruption marker plus one, or 0 if no device is mapped.
+ * The marker changes when the virtual machine is migrated or restored. */
 uint64_t vmclock_marker(void);
 
-/*
- * Returns true if the virtual machine was migrated or restored since
+/* Returns true if the virtual machine was migrated or restored since
  * vmclock_marker() returned `marker`. That call may have been in another
  * process.
  *
@@ -89,12 +76,10 @@ uint64_t vmclock_marker(void);
  */
 bool vmclock_moved_since(uint64_t marker);
 
-/*
- * Returns a sum that grows by VMCLOCK_LEAP_NS or more at each migration or
+/* Returns a sum that grows by VMCLOCK_LEAP_NS or more at each migration or
  * restore of the virtual machine. clock_boot_ns() adds it, which ends all
  * leases on that clock. A process shares the sum with the children that it
- * forks.
- */
+ * forks. */
 int64_t vmclock_leap_ns(void);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Worker threads for jobs that would block the event loop: disk syncs, hashing,
+/* Worker threads for jobs that would block the event loop: disk syncs, hashing,
  * reads.
  *
  * The loop submits an item, a worker calls its run(), and then the loop calls
@@ -17,10 +16,8 @@ struct work_pool;
 
 struct work {
 	void (*run)(struct work *work); /* on a worker; may block */
-	/*
-	 * Called in the event loop's thread after run() has returned, in the
-	 * order of completion.
-	 */
+	/* Called in the event loop's thread after run() has returned, in the
+	 * order of completion. */
 	void (*done)(struct work *work);
 	/* The remaining fields are private to the pool. */
 	struct pool_task task;
@@ -30,20 +27,16 @@ struct work {
 /* Logs an error and returns NULL if threads or memory are lacking. */
 struct work_pool *work_pool_new(struct ev_loop *loop, unsigned int threads);
 
-/*
- * Finishes all running and queued items, including their done(), and ends the
+/* Finishes all running and queued items, including their done(), and ends the
  * threads. From then on work_submit() runs an item at once, in the calling
- * thread. `pool` may be NULL, here and below.
- */
+ * thread. `pool` may be NULL, here and below. */
 void work_pool_drain(struct work_pool *pool);
 
 /* Calls work_pool_drain(), and frees the pool. */
 void work_pool_free(struct work_pool *pool);
 
-/*
- * Ends the threads and frees the pool, without calling any done(). Running
- * items finish their run(); queued items are never started.
- */
+/* Ends the threads and frees the pool, without calling any done(). Running
+ * items finish their run(); queued items are never started. */
 void work_pool_abandon(struct work_pool *pool);
 
 /* Sends new work to `other`, because the threads of `pool` hang. An `other` of

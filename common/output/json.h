@@ -21,11 +21,9 @@ void json_init(struct json *json, FILE *out);
 void json_open(struct json *json, const char *key, char bracket);
 void json_close(struct json *json, char bracket); /* '}' or ']' */
 
-/*
- * Writes a string; a text of NULL gives null. Bytes that are not UTF-8 become
+/* Writes a string; a text of NULL gives null. Bytes that are not UTF-8 become
  * U+FFFD. In that case a second member, KEY_hex, has the exact bytes. An array
- * element cannot have that member, so always write file names with a key.
- */
+ * element cannot have that member, so always write file names with a key. */
 void json_text(struct json *json, const char *key, const char *text);
 void json_int(struct json *json, const char *key, int64_t value);
 void json_uint(struct json *json, const char *key, uint64_t value);

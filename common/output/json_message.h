@@ -1,5 +1,4 @@
-/*
- * Prints any protobuf message as a JSON object, using the message's descriptor.
+/* Prints any protobuf message as a JSON object, using the message's descriptor.
  */
 #ifndef RAFTFS_COMMON_OUTPUT_JSON_MESSAGE_H
 #define RAFTFS_COMMON_OUTPUT_JSON_MESSAGE_H

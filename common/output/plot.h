@@ -8,11 +8,9 @@
 
 #define PLOT_TITLE_BYTES 96
 
-/*
- * One curve of `count` points. ago_s[i] is the age of point i in seconds, and
+/* One curve of `count` points. ago_s[i] is the age of point i in seconds, and
  * the oldest point comes first. A value of NaN leaves a gap. The caller owns
- * both arrays.
- */
+ * both arrays. */
 struct plot_curve {
 	char title[PLOT_TITLE_BYTES];
 	const char *unit;
@@ -21,10 +19,8 @@ struct plot_curve {
 	double *value;
 };
 
-/*
- * Draws the curve in about 16 lines of text. If the curve has no values, it
- * prints a message instead.
- */
+/* Draws the curve in about 16 lines of text. If the curve has no values, it
+ * prints a message instead. */
 void plot_text(FILE *out, const struct plot_curve *curve);
 
 /* Writes an SVG document with one panel for each curve, one below the other. */

@@ -14,11 +14,9 @@ char *quote_name(const char *name);
  * quote_print_text(). */
 void quote_print(FILE *out, const char *name);
 
-/*
- * Writes text that may contain file names, such as the reason of an error. On a
+/* Writes text that may contain file names, such as the reason of an error. On a
  * terminal, unprintable bytes become octal escapes (\ooo). On stderr, control
- * characters are escaped even if it is not a terminal.
- */
+ * characters are escaped even if it is not a terminal. */
 void quote_print_text(FILE *out, const char *text);
 
 #endif

@@ -38,12 +38,10 @@ struct result_field result_bool(const char *key, bool value);
 /* Switches this process's stdout to JSON. Call it before any thread starts. */
 void result_use_json(void);
 
-/*
- * Prints a command's result, as the sentence or as JSON. The arguments are the
+/* Prints a command's result, as the sentence or as JSON. The arguments are the
  * kind, the sentence, and the fields. Each {key} in the sentence must name a
  * field, so never pass a user's text as the sentence. A newline is added. With
- * a sentence of NULL, the result appears only in JSON mode.
- */
+ * a sentence of NULL, the result appears only in JSON mode. */
 #define result_print(kind, ...) RESULT_PRINT(kind, __VA_ARGS__, {0})
 #define RESULT_PRINT(kind, sentence, ...)                                      \
 	result_print_fields(kind, sentence,                                    \
@@ -53,10 +51,8 @@ void result_use_json(void);
 void result_print_fields(const char *kind, const char *sentence,
 			 const struct result_field *fields);
 
-/*
- * Like printf(), for headings and advice on what to do next. Prints nothing in
- * JSON mode.
- */
+/* Like printf(), for headings and advice on what to do next. Prints nothing in
+ * JSON mode. */
 void result_advise(const char *format, ...)
 	__attribute__((format(printf, 1, 2)));
 

@@ -1,9 +1,7 @@
-/*
- * Builds a follower's answer to its leader. The answer says which entries the
+/* Builds a follower's answer to its leader. The answer says which entries the
  * follower's disk holds, and carries reports from other parts of the core. It
  * is sent after AppendEntries. A finished write, a snapshot, a client on an
- * idle node, or the end of a reader lease also causes an answer.
- */
+ * idle node, or the end of a reader lease also causes an answer. */
 #include "raftd/core/internal.h"
 
 #include <sys/param.h>
@@ -24,11 +22,9 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 	reply->append_reply.filling = raft->filling;
 	reply->append_reply.budget = raft->own_budget;
 	reply->append_reply.full = raft_is_full(raft);
-	/*
-	 * The leader numbers its requests for answers (rounds). Echoing that
+	/* The leader numbers its requests for answers (rounds). Echoing that
 	 * number confirms that the leader still leads. A joining node without a
-	 * membership must not confirm that.
-	 */
+	 * membership must not confirm that. */
 	if (raft->membership.count > 0) {
 		reply->append_reply.round = raft->leader_round;
 		reply->append_reply.renewal_ns = raft->renewal.echo_ns;
@@ -57,11 +53,9 @@ void append_answer_durable(struct raft *raft)
 		append_accept(raft);
 }
 
-/*
- * Called when this node is about to stop. Gives up the lease by which this
+/* Called when this node is about to stop. Gives up the lease by which this
  * follower answers reads. The leader's commits wait for each follower with such
- * a lease, and need not wait for this node any more.
- */
+ * a lease, and need not wait for this node any more. */
 void append_give_up_lease(struct raft *raft)
 {
 	uint64_t session = raft->reader.session;

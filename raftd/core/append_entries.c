@@ -43,12 +43,10 @@ static void append_refuse(struct raft *raft, const struct raft_message *m)
 	uint64_t previous = m->append.previous_index;
 	uint64_t term = m->append.previous_term;
 
-	/*
-	 * Our entry at `previous` may have the leader's term and still
+	/* Our entry at `previous` may have the leader's term and still
 	 * conflict, because its timestamp differs. Then that term had two
 	 * leaders, because a node forgot its vote. Their logs share no entry of
-	 * that term (E7), so look for agreement in earlier terms.
-	 */
+	 * that term (E7), so look for agreement in earlier terms. */
 	if (log_term_at(&raft->log, previous) == term)
 		term--;
 
@@ -263,12 +261,10 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 				  const struct raft_message *m)
 {
 	uint64_t match = m->append_reply.match_index;
-	/*
-	 * A follower gets a snapshot when our disk no longer has the entry at
+	/* A follower gets a snapshot when our disk no longer has the entry at
 	 * next_index. passed_gap is true if the follower reports that it has
 	 * that entry after all. Our disk may have the later entries, so the
-	 * snapshot may no longer be needed.
-	 */
+	 * snapshot may no longer be needed. */
 	const bool passed_gap = raft->config.recalls && match >= p->next_index;
 
 	fitness_note_match(raft, peer_meet(raft, m->from), match);
@@ -285,12 +281,10 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 			   m->from, (unsigned long long)match);
 		p->state = PROGRESS_STREAM;
 	}
-	/*
-	 * While probing, the leader sends one message at a time to find where
+	/* While probing, the leader sends one message at a time to find where
 	 * the logs agree. They agree at the probed index, so entries may now be
 	 * streamed from there. The check of the index excludes the answer to a
-	 * heartbeat that overtook the probe.
-	 */
+	 * heartbeat that overtook the probe. */
 	if (p->state == PROGRESS_PROBE &&
 	    MAX(match, m->append_reply.received_index) >= p->next_index - 1) {
 		p->state = PROGRESS_STREAM;
@@ -307,10 +301,8 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t refused = m->append_reply.match_index;
 	uint64_t hint = m->append_reply.hint_index;
 
-	/*
-	 * The follower's hint shows that it is further than we thought. It has
-	 * installed our snapshot, but restarted before it could report that.
-	 */
+	/* The follower's hint shows that it is further than we thought. It has
+	 * installed our snapshot, but restarted before it could report that. */
 	if (p->state == PROGRESS_SNAPSHOT && raft->config.recalls &&
 	    hint >= p->next_index && hint < refused &&
 	    hint != p->lagging.hint_index) {
@@ -327,11 +319,9 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t probe = log_agreement(&raft->log, hint,
 				       m->append_reply.hint_term);
 
-	/*
-	 * The follower's hint lies before the first entry that we have in
+	/* The follower's hint lies before the first entry that we have in
 	 * memory, so the logs can agree only at an older entry. replicate.c
-	 * then sends entries from the disk, or a snapshot.
-	 */
+	 * then sends entries from the disk, or a snapshot. */
 	if (hint < log_first_index(&raft->log) - 1)
 		probe = lagging_probe(p, refused, hint);
 	if (probe < p->match_index)
@@ -341,12 +331,10 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	p->probe_waits = false;
 }
 
-/*
- * The leader checks its leadership in numbered rounds. This function records
+/* The leader checks its leadership in numbered rounds. This function records
  * the round that the follower has answered, which proves that it still followed
  * us after that round began. A follower answers a new round at once, so an
- * answer to the present round also measures a round trip.
- */
+ * answer to the present round also measures a round trip. */
 static void append_reply_round(struct raft *raft, const struct raft_message *m)
 {
 	struct peer *peer = peer_meet(raft, m->from);

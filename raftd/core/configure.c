@@ -270,8 +270,7 @@ static void promote(struct raft *raft, uint32_t id)
 		raft_story(raft, "%u has caught up: it will vote", id);
 }
 
-/*
- * Returns true if a learner may become a voter.
+/* Returns true if a learner may become a voter.
  *
  * The learner catches up in rounds. Each round must reach the entry that was
  * last when the round began. The last round must have taken at most an election

@@ -1,7 +1,5 @@
-/*
- * Detects a failed leader. It learns how long the leader is normally silent,
- * and derives a limit for the silence from that.
- */
+/* Detects a failed leader. It learns how long the leader is normally silent,
+ * and derives a limit for the silence from that. */
 #include "raftd/core/detector.h"
 
 #include <sys/param.h>
@@ -9,15 +7,11 @@
 #include "common/units.h"
 
 #define DETECTOR_BLOCK_NS (100 * NS_PER_MS)
-/*
- * The detector divides time into blocks of DETECTOR_BLOCK_NS, and notes the
- * leader's longest silence in each. It remembers this many recent blocks.
- */
+/* The detector divides time into blocks of DETECTOR_BLOCK_NS, and notes the
+ * leader's longest silence in each. It remembers this many recent blocks. */
 #define DETECTOR_WINDOW 300
-/*
- * This many blocks must have ended before the detector gives a limit for the
- * leader's silence.
- */
+/* This many blocks must have ended before the detector gives a limit for the
+ * leader's silence. */
 #define DETECTOR_BEFORE 10
 #define DETECTOR_FACTOR 2
 

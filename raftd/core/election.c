@@ -35,11 +35,9 @@ static uint64_t limbo_find_last_command(const struct raft *raft)
 	return 0;
 }
 
-/*
- * Appends the first entry of the term. Cluster time runs on this leader's clock
+/* Appends the first entry of the term. Cluster time runs on this leader's clock
  * from now on. The entry's data gives the same instant by the previous leader's
- * clock and by ours, so that old timestamps can be converted (I3).
- */
+ * clock and by ours, so that old timestamps can be converted (I3). */
 static enum rfs_err append_first_of_term(struct raft *raft)
 {
 	uint64_t old_epoch = lease_clock_newest(&raft->clock);

@@ -25,22 +25,18 @@
 /* A peer counts as silent after this many election timeouts. */
 #define FITNESS_HEARD_FACTOR  3
 
-/*
- * A node remembers the length of its storaged's recent hangs. The remembered
+/* A node remembers the length of its storaged's recent hangs. The remembered
  * length is at most FITNESS_HANG_ONCE_NS after one hang, and at most
  * FITNESS_HANG_MAX_NS after repeated ones. It halves every
- * FITNESS_HANG_HALVES_NS.
- */
+ * FITNESS_HANG_HALVES_NS. */
 #define FITNESS_HANG_ONCE_NS   (2500 * NS_PER_MS)
 #define FITNESS_HANG_MAX_NS    (10 * NS_PER_SEC)
 #define FITNESS_HANG_HALVES_NS (300 * NS_PER_SEC)
 
-/*
- * After a hand-over of leadership, further hand-overs normally pause for a
+/* After a hand-over of leadership, further hand-overs normally pause for a
  * while. These reasons ignore that pause. With such a leader, all writes are
  * stuck, or must pass through a witness (a node without file data, often behind
- * a slow link).
- */
+ * a slow link). */
 #define FITNESS_URGENT (RAFT_UNFIT_HOST | RAFT_UNFIT_WITNESS)
 
 void fitness_start_leading(struct raft *raft)
@@ -106,11 +102,9 @@ static void end_hang(struct raft *raft)
 				    FITNESS_HANG_MAX_NS);
 	const int64_t hung_ns = MIN(present_hang_ns(raft), most_ns);
 
-	/*
-	 * The node remembers how long its storaged has hung, and that value
+	/* The node remembers how long its storaged has hung, and that value
 	 * decays with time. Ignore a new hang that is much shorter, because
-	 * recording it would restart the decay.
-	 */
+	 * recording it would restart the decay. */
 	if (2 * hung_ns <= past_ns)
 		return;
 	raft->fitness.hung_ns = MAX(hung_ns, past_ns);
@@ -186,11 +180,9 @@ void fitness_note_match(struct raft *raft, struct peer *peer, uint64_t match)
 {
 	struct fitness_peer *known = &peer->progress.fitness;
 
-	/*
-	 * A follower that was unreachable has now received the entries that it
+	/* A follower that was unreachable has now received the entries that it
 	 * missed. Newer entries were queued behind those. So do not use the
-	 * delay of the newer entries to measure the follower's disk either.
-	 */
+	 * delay of the newer entries to measure the follower's disk either. */
 	if (known->missed && match >= known->untimed_index) {
 		known->untimed_index = log_last_index(&raft->log);
 		known->missed = false;
@@ -226,11 +218,9 @@ int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position)
 		   waited_ns(raft, peer->progress.match_index));
 }
 
-/*
- * Returns a lower bound for the time that the disk needs for a write: the least
+/* Returns a lower bound for the time that the disk needs for a write: the least
  * of its average and its latest writes. Returns 0 if those writes are too old.
- * The average alone would stay high after the disk has recovered.
- */
+ * The average alone would stay high after the disk has recovered. */
 static int64_t proven_ns(const struct raft *raft,
 			 const struct fitness_disk *disk)
 {
@@ -243,8 +233,7 @@ static int64_t proven_ns(const struct raft *raft,
 	return least_ns;
 }
 
-/*
- * Returns a lower bound for the time that a peer's disk needs for a write,
+/* Returns a lower bound for the time that a peer's disk needs for a write,
  * without the round trip. It is based on recent writes, and on the oldest entry
  * that the peer has not stored yet. That entry counts only once it has waited
  * FITNESS_LASTS_NS, the time after which a leader with a slow disk hands over.
@@ -299,11 +288,9 @@ static bool is_witness(const struct raft *raft, uint32_t position)
 	return (raft->peers[position].condition & RAFT_UNFIT_WITNESS) != 0;
 }
 
-/*
- * Grades a peer's network links; lower is better. Bad links get 2. Links that
+/* Grades a peer's network links; lower is better. Bad links get 2. Links that
  * are not known to be good get 1 if this leader's own links are bad. All others
- * get 0.
- */
+ * get 0. */
 static uint32_t link_class(const struct raft *raft, uint32_t position)
 {
 	const uint32_t condition = raft->peers[position].condition;
@@ -430,8 +417,7 @@ static bool most_contradict(const struct raft *raft)
 	return members_is_quorum(&raft->members, bits);
 }
 
-/*
- * Compares the present hang of our storaged with the recent hangs on the
+/* Compares the present hang of our storaged with the recent hangs on the
  * successor `best`. Returns true if ours is at least twice as long. So when all
  * nodes are slow, each hand-over of leadership needs a longer hang than the
  * last.
@@ -464,12 +450,10 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 		reasons &= ~RAFT_UNFIT_CLOCK;
 	if (most_contradict(raft))
 		reasons |= RAFT_UNFIT_CONTRADICTED;
-	/*
-	 * If the successor's disk is much slower than ours, drop most reasons
+	/* If the successor's disk is much slower than ours, drop most reasons
 	 * to hand the lead over. But keep the reason that our network links are
 	 * bad. Such links also make the successor's disk look slow, because we
-	 * measure it over them.
-	 */
+	 * measure it over them. */
 	if (is_much_slower(peer_proven_ns(raft, peer), fitness_disk_ns(raft)))
 		reasons &= RAFT_UNFIT_HOST | RAFT_UNFIT_LINK;
 	if (peer->disk.count > 0 &&
@@ -610,10 +594,8 @@ const char *raft_unfit_text(uint32_t unfit)
 	return "";
 }
 
-/*
- * Returns true if the peer was unreachable, has been back for at least
- * FITNESS_LASTS_NS, and has not caught up with the log yet.
- */
+/* Returns true if the peer was unreachable, has been back for at least
+ * FITNESS_LASTS_NS, and has not caught up with the log yet. */
 static bool catches_up(const struct raft *raft, const struct peer *peer)
 {
 	const struct progress *p = &peer->progress;

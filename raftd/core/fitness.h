@@ -65,34 +65,26 @@ struct fitness {
 	 * leader has not told it. */
 	uint32_t rank;
 
-	/*
-	 * The next three fields record when this node's storaged has hung. They
-	 * are kept whether the node leads or follows.
-	 */
+	/* The next three fields record when this node's storaged has hung. They
+	 * are kept whether the node leads or follows. */
 	int64_t hangs_raw_ns; /* when the host reported the latest hang */
 	int64_t hung_ns;      /* length of the longest recent finished hang */
 	int64_t hung_raw_ns;  /* hung_ns fades from this time on */
 
-	/*
-	 * After leadership was handed over for a reason that was not urgent,
+	/* After leadership was handed over for a reason that was not urgent,
 	 * there is a pause. During it, only urgent reasons cause another
-	 * hand-over.
-	 */
+	 * hand-over. */
 	int64_t pause_ns;	 /* the length of the pause */
 	int64_t paused_raw_ns;	 /* the end of the pause */
-	/*
-	 * After a hand-over of leadership that is not urgent, further such
+	/* After a hand-over of leadership that is not urgent, further such
 	 * hand-overs pause for a while. This is the length of that pause for
 	 * the hand-over now under way, and is sent to the successor. It is 0 if
-	 * the hand-over starts no pause.
-	 */
+	 * the hand-over starts no pause. */
 	int64_t passed_pause_ns;
 
-	/*
-	 * The target of a leadership transfer that an operator has forced, or
+	/* The target of a leadership transfer that an operator has forced, or
 	 * RAFT_NOBODY. The target then keeps the lead despite a slow disk or an
-	 * unusable clock, but not despite RAFT_UNFIT_HOST.
-	 */
+	 * unusable clock, but not despite RAFT_UNFIT_HOST. */
 	uint32_t forced;
 	/* The term that this node leads because of a forced transfer; 0 if
 	 * there is none. */
@@ -147,20 +139,16 @@ void fitness_pause(struct raft *raft, int64_t pause_ns);
 int64_t fitness_disk_ns(const struct raft *raft);
 int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position);
 
-/*
- * Call it when a hand-over of leadership has failed. Returns true if this node
+/* Call it when a hand-over of leadership has failed. Returns true if this node
  * keeps leading, and tries again soon. Returns false if it must step down
  * instead, because its network links are so bad that a hand-over may never
- * succeed.
- */
+ * succeed. */
 bool fitness_kept(struct raft *raft);
 
-/*
- * Call it when this node hears no leader. Returns true if the node should not
+/* Call it when this node hears no leader. Returns true if the node should not
  * stand for election yet, so that a node with better network links can win. The
  * node holds back only for a while, because its log may be the only complete
- * one.
- */
+ * one. */
 bool fitness_yields(struct raft *raft);
 
 /* The leader calls this in every step. Returns the node to hand over to now, or

@@ -102,8 +102,7 @@ static void tell(struct raft *raft, uint32_t to, uint64_t answers, bool ask)
 	m->founding.ask = ask;
 }
 
-/*
- * Asks the founders whose answers are missing for their phase. The same message
+/* Asks the founders whose answers are missing for their phase. The same message
  * carries our own phase, so it also answers that founder's last question to us.
  */
 static void ask_founders(struct raft *raft)

@@ -42,17 +42,13 @@
 struct founding_answer {
 	bool heard;
 	enum raft_founding_phase phase;
-	/*
-	 * The random number that identifies the cluster, according to the
+	/* The random number that identifies the cluster, according to the
 	 * founder that has answered. That founder has either stored the number
-	 * or proposes it.
-	 */
+	 * or proposes it. */
 	uint64_t lineage;
-	/*
-	 * Founders ask each other for their phase, and number these questions.
+	/* Founders ask each other for their phase, and number these questions.
 	 * This is the number of the last question from this founder; 0 if it
-	 * asked none.
-	 */
+	 * asked none. */
 	uint64_t its_round;
 };
 

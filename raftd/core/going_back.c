@@ -66,11 +66,9 @@ enum raft_proof raft_prove_applied(const struct raft *raft,
 		return RAFT_PROOF_COMMITTED;
 	if (entry->index <= known)
 		return RAFT_PROOF_HELD;
-	/*
-	 * The entry lies beyond the known part of our log. On a leader that is
+	/* The entry lies beyond the known part of our log. On a leader that is
 	 * a contradiction, because a leader has every entry that was applied
-	 * anywhere (R-3).
-	 */
+	 * anywhere (R-3). */
 	return leads ? RAFT_PROOF_CONTRADICTED : RAFT_PROOF_NONE;
 }
 
@@ -89,8 +87,7 @@ bool going_back_contradicts(struct raft *raft,
 	return true;
 }
 
-/*
- * Handles a follower's refusal of an append. If the follower has lost entries
+/* Handles a follower's refusal of an append. If the follower has lost entries
  * that it had acknowledged, this resets its match index.
  *
  * The refusal could also be an old message that was delayed or repeated. So it

@@ -99,12 +99,10 @@ static struct raft_heartbeat by_clocks(const struct raft *raft,
 		if (condition & RAFT_UNFIT_CLOCK)
 			return (struct raft_heartbeat){
 				half_ns, RAFT_HEARTBEAT_UNSYNCED, peer->id};
-		/*
-		 * Halve the heartbeat interval if a voter's clock has an error
+		/* Halve the heartbeat interval if a voter's clock has an error
 		 * bound wider than that interval. A distant voter may have a
 		 * wider bound, up to a fifth of its election timeout, because
-		 * its long round trip alone widens the bound.
-		 */
+		 * its long round trip alone widens the bound. */
 		if (bound_ns > MAX(network.interval_ns,
 				   patience_ns / HEARTBEAT_PER_TIMEOUT))
 			return (struct raft_heartbeat){

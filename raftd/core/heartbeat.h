@@ -34,10 +34,8 @@ void heartbeat_hear(struct raft *raft, struct peer *peer,
 /* Records the heartbeat interval that the leader announced. A follower calls
  * this for each message of its leader, before it resets the election timer. */
 void heartbeat_follow(struct raft *raft, int64_t interval_ns);
-/*
- * A follower adds two values to its answer: the election timeout computed from
- * its measured round trips, and its clock's error bound.
- */
+/* A follower adds two values to its answer: the election timeout computed from
+ * its measured round trips, and its clock's error bound. */
 void heartbeat_tell(const struct raft *raft, struct raft_message *reply);
 
 /* Returns the interval in force: the one that this leader chose, or that our

@@ -32,10 +32,8 @@ struct idle {
 	bool told; /* this follower's last answer said that it is idle */
 	/* Used by the leader. */
 	enum idle_phase phase;
-	/*
-	 * The leader numbers its rounds of heartbeats. This is the round in
-	 * which it announced that its next heartbeat will come late.
-	 */
+	/* The leader numbers its rounds of heartbeats. This is the round in
+	 * which it announced that its next heartbeat will come late. */
 	uint64_t round;
 	int64_t until_raw_ns;
 };

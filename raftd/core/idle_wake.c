@@ -1,16 +1,12 @@
-/*
- * Ends the idle state, in which the leader of a cluster without clients sends
+/* Ends the idle state, in which the leader of a cluster without clients sends
  * heartbeats rarely (idle.h). A follower then expects heartbeats at the usual
- * interval again.
- */
+ * interval again. */
 #include "raftd/core/internal.h"
 
-/*
- * Ends this follower's rest, a time in which it expects no heartbeat, and
+/* Ends this follower's rest, a time in which it expects no heartbeat, and
  * restarts its election timer. Other followers that still rest assume that the
  * leader lives, and would refuse our pre-vote. So an empty message is sent to
- * wake each of them.
- */
+ * wake each of them. */
 static void end_rest(struct raft *raft)
 {
 	raft->leader_heard_raw_ns = raft->now.raw_ns;

@@ -87,8 +87,7 @@ static uint64_t snapshot_margin_base(const struct raft *raft)
 	return low;
 }
 
-/*
- * Returns the index up to which entries may now leave the disk, or 0 if there
+/* Returns the index up to which entries may now leave the disk, or 0 if there
  * are no new ones. The snapshot must cover those entries, and they must be
  * durable.
  *
@@ -164,11 +163,9 @@ void snapshot_installed(struct raft *raft,
 		raft_story(raft, "installed snapshot  commit %llu",
 			   (unsigned long long)meta->index);
 	} else if (meta->index > raft->snapshot.index) {
-		/*
-		 * This node's log has already committed the entries that the
+		/* This node's log has already committed the entries that the
 		 * snapshot covers. Only storaged needed the snapshot. So keep
-		 * the log, as after a snapshot of our own.
-		 */
+		 * the log, as after a snapshot of our own. */
 		snapshot_taken(raft, meta);
 	}
 	append_answer_durable(raft);

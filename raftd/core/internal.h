@@ -63,16 +63,12 @@ enum progress_state {
 /* A lease that this leader granted to a follower, the holder, so that the
  * holder answers reads by itself (readers.c). */
 struct lent {
-	/*
-	 * The follower's session number; 0 if the follower never asked for a
+	/* The follower's session number; 0 if the follower never asked for a
 	 * lease. A session is a period in which the follower follows one leader
-	 * without a break.
-	 */
+	 * without a break. */
 	uint64_t session;
-	/*
-	 * True if the follower has asked for a lease in its present session,
-	 * and has not been granted one since.
-	 */
+	/* True if the follower has asked for a lease in its present session,
+	 * and has not been granted one since. */
 	bool asks;
 	/* The last entry that the holder has reported as received in this
 	 * session. */
@@ -82,10 +78,8 @@ struct lent {
 	int64_t asked_raw_ns;
 	/* Raw time after which the lease is certainly over. */
 	int64_t until_raw_ns;
-	/*
-	 * Raw time since which a commit waits for this lease holder to receive
-	 * an entry; 0 if no commit waits for it.
-	 */
+	/* Raw time since which a commit waits for this lease holder to receive
+	 * an entry; 0 if no commit waits for it. */
 	int64_t late_raw_ns;
 	int64_t refused_until_raw_ns;
 };
@@ -93,10 +87,8 @@ struct lent {
 /* The lease by which this follower answers reads without asking the leader. */
 struct held {
 	uint64_t session;
-	/*
-	 * True if this follower has asked for a lease since it drew the present
-	 * session number.
-	 */
+	/* True if this follower has asked for a lease since it drew the present
+	 * session number. */
 	bool asked;
 	int64_t asked_raw_ns; /* when it last asked */
 	int64_t until_raw_ns;
@@ -109,16 +101,13 @@ struct held {
 
 /* A follower that needs entries from before the log in memory (lagging.c). */
 struct lagging {
-	/*
-	 * True if the follower lags, and has answered this leader since it
-	 * began to lag.
-	 */
+	/* True if the follower lags, and has answered this leader since it
+	 * began to lag. */
 	bool active;
 	/* Raw time at which the lag began, or the follower's match index last
 	 * rose. */
 	int64_t advanced_raw_ns;
-	/*
-	 * True while raftd reads old entries for this follower from our disk.
+	/* True while raftd reads old entries for this follower from our disk.
 	 */
 	bool recalling;
 	/* The entry that precedes the next entries to send from the disk. */
@@ -126,17 +115,13 @@ struct lagging {
 	/* The index just before the entries that were last sent from the
 	 * disk. */
 	uint64_t sent_after;
-	/*
-	 * The search for the last entry on which the logs agree goes backwards
+	/* The search for the last entry on which the logs agree goes backwards
 	 * in growing steps. After the follower's next refusal, it skips this
-	 * many entries.
-	 */
+	 * many entries. */
 	uint64_t back_step;
-	/*
-	 * The index that the follower suggested when it last refused entries
+	/* The index that the follower suggested when it last refused entries
 	 * while it was being sent a snapshot. The leader acts on the same
-	 * suggestion only once.
-	 */
+	 * suggestion only once. */
 	uint64_t hint_index;
 	/* The limit on log traffic that the follower reported in its last
 	 * answer. */
@@ -158,56 +143,44 @@ struct progress {
 	/* The last entry of the probe, the one message that is under way in
 	 * PROGRESS_PROBE. */
 	uint64_t probe_last;
-	/*
-	 * True after a probe was sent. The next probe waits for the answer, or
-	 * for the leader's next round of requests to all followers.
-	 */
+	/* True after a probe was sent. The next probe waits for the answer, or
+	 * for the leader's next round of requests to all followers. */
 	bool probe_waits;
 	/* True if the follower must get a message now, even without new
 	 * entries. */
 	bool round_due;
 	uint64_t sent_commit; /* the commit index last sent to the follower */
 	uint64_t acked_round;
-	/*
-	 * The end of our lease, as a raw time, that the follower has last
+	/* The end of our lease, as a raw time, that the follower has last
 	 * confirmed. The leader proposes an end, and the follower repeats it in
 	 * its answer. With that answer, the follower promises that a new leader
-	 * will wait until the lease has ended (renewal.h).
-	 */
+	 * will wait until the lease has ended (renewal.h). */
 	int64_t renewal_raw_ns;
-	/*
-	 * The follower runs a release before 0.18.0. Its answers cannot renew
-	 * our lease (renewal.h).
-	 */
+	/* The follower runs a release before 0.18.0. Its answers cannot renew
+	 * our lease (renewal.h). */
 	bool cannot_promise;
 	/* The follower's place in line for the next election, as of the last
 	 * heartbeat. */
 	uint32_t rank;
-	/*
-	 * The follower is listed in our newest log entry about absent voters.
-	 * So it gets no lease for answering reads (absent.c).
-	 */
+	/* The follower is listed in our newest log entry about absent voters.
+	 * So it gets no lease for answering reads (absent.c). */
 	bool absent;
 	/* The follower's last message said that it has no clients (idle.h). */
 	bool idle;
 	/* The follower's election timeout and its clock's error bound, as it
 	 * last reported them (heartbeat.h). */
 	int64_t patience_ns, bound_ns;
-	/*
-	 * The time that was added to the peer's heard_raw_ns since the
+	/* The time that was added to the peer's heard_raw_ns since the
 	 * follower's last answer. An idle leader pauses its heartbeats, so it
 	 * gets no answers. It then advances heard_raw_ns, so that the pause
-	 * does not count as silence of the follower.
-	 */
+	 * does not count as silence of the follower. */
 	int64_t excused_ns;
 	/* Raw time at which the follower last stored an entry or received more
 	 * bytes (majority.c); 0 if it has done neither in this term. */
 	int64_t moved_raw_ns;
-	/*
-	 * How many bytes of a snapshot, or of entries not yet stored, the
+	/* How many bytes of a snapshot, or of entries not yet stored, the
 	 * follower has received. This is the highest count since match_index
-	 * last rose.
-	 */
+	 * last rose. */
 	uint64_t moved_bytes;
 	uint64_t snapshot_index;
 	int64_t snapshot_again_raw_ns;
@@ -216,10 +189,8 @@ struct progress {
 /* A smoothed estimate of a duration that is measured repeatedly, such as a
  * round trip or a disk write. */
 struct rtt {
-	/*
-	 * The smoothed value and its variation, as SRTT and RTTVAR of RFC 6298.
-	 * Both are 0 before the first sample.
-	 */
+	/* The smoothed value and its variation, as SRTT and RTTVAR of RFC 6298.
+	 * Both are 0 before the first sample. */
 	int64_t smoothed_ns;
 	int64_t variation_ns;
 };
@@ -239,10 +210,8 @@ struct fitness_disk {
  * rounds. Each round must reach the entry that was last in the log when the
  * round began. */
 struct catchup {
-	/*
-	 * The log index that the learner must reach in this round; 0 if no
-	 * round is under way.
-	 */
+	/* The log index that the learner must reach in this round; 0 if no
+	 * round is under way. */
 	uint64_t to_index;
 	/* The learner must also answer this heartbeat round or a later one, to
 	 * show that it is alive. */
@@ -254,22 +223,17 @@ struct peer {
 	uint32_t id;
 	struct progress progress; /* meaningful while leading */
 	struct catchup catchup;	  /* only for a learner to be promoted */
-	/*
-	 * True if the peer's node is still fetching file data. A learner is not
-	 * made a voter while this is true.
-	 */
+	/* True if the peer's node is still fetching file data. A learner is not
+	 * made a voter while this is true. */
 	bool filling;
-	/*
-	 * The log index of the entry that removed the peer from the cluster. It
-	 * is 0 unless this leader is still telling the peer of its removal.
-	 */
+	/* The log index of the entry that removed the peer from the cluster. It
+	 * is 0 unless this leader is still telling the peer of its removal. */
 	uint64_t left_index;
 	/* Raw time until which the peer is told of its removal; 0 until the
 	 * removal is committed. */
 	int64_t left_until_raw_ns;
 	struct rtt rtt;	    /* round trips of the peer's answers */
-	/*
-	 * The least round trip that TCP saw on the link; 0 if it is not known.
+	/* The least round trip that TCP saw on the link; 0 if it is not known.
 	 */
 	int64_t tcp_rtt_ns;
 	/* The time from our append until the peer reports the entry as
@@ -282,10 +246,8 @@ struct peer {
 	bool lost; /* RAFT_EV_PEER_LOST came since the peer was last heard */
 	uint64_t led_term;  /* the last term in which we heard it lead */
 	uint64_t met_term;  /* the highest term of its messages */
-	/*
-	 * The term that the peer led when it died, as its supervisor has
-	 * reported (I11); 0 if there was no such report.
-	 */
+	/* The term that the peer led when it died, as its supervisor has
+	 * reported (I11); 0 if there was no such report. */
 	uint64_t died_term;
 	struct present_asker asker;
 	struct raft_went_back went_back;
@@ -313,25 +275,18 @@ struct raft {
 	uint32_t self_position;
 	/* True if this node was a voter in the membership before the newest. */
 	bool voted_before;
-	/*
-	 * What the whole log says about leases. That is the lease duration, and
+	/* What the whole log says about leases. That is the lease duration, and
 	 * the records that convert timestamps of earlier leaders to the present
-	 * leader's clock.
-	 */
+	 * leader's clock. */
 	struct raft_window window;
 	struct raft_window window_base; /* `window` as of the snapshot */
-	/*
-	 * Index of the newest log entry that lists the absent voters
-	 * (absent.c); 0 if none is known.
-	 */
+	/* Index of the newest log entry that lists the absent voters
+	 * (absent.c); 0 if none is known. */
 	uint64_t absent_index;
-	/*
-	 * The index of the last log entry that changed the lease information in
-	 * `window`.
-	 */
+	/* The index of the last log entry that changed the lease information in
+	 * `window`. */
 	uint64_t window_index;
-	/*
-	 * the lease duration in force before the log's newest RAFT_ENTRY_LEASE
+	/* the lease duration in force before the log's newest RAFT_ENTRY_LEASE
 	 */
 	struct raft_lease lease_before;
 	int64_t lease_wanted_ns;
@@ -342,12 +297,10 @@ struct raft {
 	/* The persistent state of the Raft paper's figure 2. */
 	uint64_t term;
 	uint32_t voted_for;
-	/*
-	 * The last term in which this node voted for another node, or was the
+	/* The last term in which this node voted for another node, or was the
 	 * leader. A new leader learns from it which earlier terms may still
 	 * have a lease. Only a vote is saved to disk at once, because a
-	 * leader's lease is not used after its crash.
-	 */
+	 * leader's lease is not used after its crash. */
 	uint64_t supported_term;
 	struct log log;
 	struct raft_snapshot_meta snapshot;
@@ -362,20 +315,16 @@ struct raft {
 	 * (repair.h); index 0 if nothing is lost. */
 	struct raft_floor floor;
 	struct founding founding;
-	/*
-	 * During a rescue, this node goes on alone because a majority was lost.
+	/* During a rescue, this node goes on alone because a majority was lost.
 	 * This is the index of the log entry that makes it the only member; 0
-	 * until that entry is appended.
-	 */
+	 * until that entry is appended. */
 	uint64_t alone_index;
 
 	/* The volatile state of the Raft paper's figure 2. */
 	uint64_t commit_index;
 	uint64_t durable_index; /* our disk holds the log up to here */
-	/*
-	 * True if this node is still fetching file data. Our answers report
-	 * that to the leader.
-	 */
+	/* True if this node is still fetching file data. Our answers report
+	 * that to the leader. */
 	bool filling;
 	uint64_t disk_first_index; /* our disk holds the log from here on */
 	enum raft_role role;
@@ -406,17 +355,13 @@ struct raft {
 	/* This node has led, or has heard a leader, since raft_new(). */
 	bool met_leader;
 	uint64_t support_before; /* supported_term before this term's vote */
-	/*
-	 * The highest supported_term among the nodes that voted for us. Each
+	/* The highest supported_term among the nodes that voted for us. Each
 	 * vote reports the last earlier term in which its sender led, or voted
-	 * for another node.
-	 */
+	 * for another node. */
 	uint64_t votes_support;
-	/*
-	 * True if this candidate and all nodes that voted for it are "cold". A
+	/* True if this candidate and all nodes that voted for it are "cold". A
 	 * node is cold if it has neither led nor heard a leader since it
-	 * started.
-	 */
+	 * started. */
 	bool votes_cold;
 
 	/* These fields are used while this node follows. */
@@ -437,26 +382,20 @@ struct raft {
 	 * that command until it is committed (G4). */
 	uint64_t limbo_last_command;
 	bool c1_settled;	     /* earlier leaders' leases are over */
-	/*
-	 * The index of the log entry with which this leader gave up its lease;
+	/* The index of the log entry with which this leader gave up its lease;
 	 * 0 if it has not done so. The leader has no lease until a later entry
-	 * is committed.
-	 */
+	 * is committed. */
 	uint64_t relinquished_index;
 	/* Raw time at which the leases of earlier leaders are over; RAFT_NEVER
 	 * if no commit waits for that. */
 	int64_t c1_deadline_raw_ns;
-	/*
-	 * Index of this term's newest log entry that lists the absent voters; 0
-	 * if there is none.
-	 */
+	/* Index of this term's newest log entry that lists the absent voters; 0
+	 * if there is none. */
 	uint64_t absent_own_index;
-	/*
-	 * A commit must wait until each follower with a reader lease has
+	/* A commit must wait until each follower with a reader lease has
 	 * received the entry, or until that lease ends (L2). This is the raw
 	 * time at which the first of the awaited leases ends; RAFT_NEVER if no
-	 * commit waits.
-	 */
+	 * commit waits. */
 	int64_t readers_deadline_raw_ns;
 	int64_t heartbeat_deadline_raw_ns;
 	uint32_t heartbeats; /* heartbeats sent since the present round began */
@@ -478,10 +417,8 @@ struct raft {
 	/* The effects of the present step, collected so far. */
 	bool hard_state_changed;
 	bool reset_log;
-	/*
-	 * True if the log on the disk was out of date at the start. The first
-	 * raft_step() then asks for that log to be reset.
-	 */
+	/* True if the log on the disk was out of date at the start. The first
+	 * raft_step() then asks for that log to be reset. */
 	bool reset_first;
 	bool membership_changed;
 	/* True if a limit cut this step short, so that the next step is due at
@@ -568,10 +505,8 @@ void configure_truncated(struct raft *raft);
 void configure_rebased(struct raft *raft, const struct raft_membership *base);
 /* Call it before the log is compacted up to `index`. */
 void configure_compacted(struct raft *raft, uint64_t index);
-/*
- * Call it when this node becomes leader. It begins to tell removed nodes of
- * their removal, if that is not committed yet.
- */
+/* Call it when this node becomes leader. It begins to tell removed nodes of
+ * their removal, if that is not committed yet. */
 void configure_lead(struct raft *raft);
 bool configure_makes_sense(const struct raft *raft,
 			   const struct raft_entry *entry);
@@ -606,34 +541,26 @@ bool setting_makes_sense(const struct raft_entry *entry);
 /* Returns the lease setting in force at `index`, which must not be below the
  * snapshot's index. */
 struct raft_lease setting_at(const struct raft *raft, uint64_t index);
-/*
- * Returns the first raw time, not before now, at which the leases of all
+/* Returns the first raw time, not before now, at which the leases of all
  * earlier leaders are surely over. This covers leases given by the log entries
- * up to `last`, and leases that followers' answers have renewed (renewal.h).
- */
+ * up to `last`, and leases that followers' answers have renewed (renewal.h). */
 int64_t setting_over_from(const struct raft *raft, uint64_t last);
-/*
- * The lease duration may have been changed. Returns the longest duration among
- * the leases that may not have ended yet; 0 if all have ended.
- */
+/* The lease duration may have been changed. Returns the longest duration among
+ * the leases that may not have ended yet; 0 if all have ended. */
 int64_t setting_outlasting_ns(const struct raft *raft);
 void setting_want(struct raft *raft, int64_t lease_ns);
 
-/*
- * lease_records.c. Appends a log entry that changes the lease duration, or one
+/* lease_records.c. Appends a log entry that changes the lease duration, or one
  * that lists the absent voters, if such an entry is due. The leader calls it in
- * every step.
- */
+ * every step. */
 void lease_records_advance(struct raft *raft);
 
 /* role.c */
 void role_set(struct raft *raft, enum raft_role role, const char *why);
 void become_follower(struct raft *raft, uint64_t term, uint32_t leader);
 void election_timer_reset(struct raft *raft);
-/*
- * Resets the election timer. If this node is the only voter, it stands for
- * election at once.
- */
+/* Resets the election timer. If this node is the only voter, it stands for
+ * election at once. */
 void election_timer_start(struct raft *raft);
 /* Call it when a round trip was measured; the election timer may then be
  * shortened. */
@@ -666,11 +593,9 @@ bool majority_catches_up(const struct raft *raft);
  * the caller must draw a random wait instead. */
 bool slots_wait_ns(const struct raft *raft, int64_t timeout_ns,
 		   int64_t *wait_ns);
-/*
- * Followers normally stand for election one after another, at moments set by
+/* Followers normally stand for election one after another, at moments set by
  * cluster time. Returns why this node must use a random wait instead, or "" if
- * it need not.
- */
+ * it need not. */
 const char *slots_why_not(const struct raft *raft, int64_t timeout_ns);
 
 /* rtt.c */
@@ -695,10 +620,8 @@ int64_t rtt_election_timeout_ns(const struct raft *raft);
 int64_t rtt_silence_ns(const struct peer *peer);
 /* Returns what determines the election timeout at present. */
 enum raft_timeout_from rtt_timeout_from(const struct raft *raft);
-/*
- * Returns the election timeout as computed from the measured round trips alone.
- * If none are known, returns the configured minimum.
- */
+/* Returns the election timeout as computed from the measured round trips alone.
+ * If none are known, returns the configured minimum. */
 int64_t rtt_patience_ns(const struct raft *raft);
 /* Returns a heartbeat interval for a follower that has not reported its
  * election timeout. */
@@ -714,16 +637,13 @@ void append_reply_receive(struct raft *raft,
 			  const struct raft_message *message);
 
 /* going_back.c */
-/*
- * Checks whether an entry of our leader contradicts the entries that are
+/* Checks whether an entry of our leader contradicts the entries that are
  * committed here. If so, reports that in the step's effects and returns true.
- * The caller must then drop the leader's message.
- */
+ * The caller must then drop the leader's message. */
 bool going_back_contradicts(struct raft *raft,
 			    const struct raft_snapshot_meta *entry,
 			    uint64_t leader_commit);
-/*
- * Handles a follower's refusal of entries. If the refusal shows that the
+/* Handles a follower's refusal of entries. If the refusal shows that the
  * follower has lost entries that it had acknowledged, resets its match index.
  */
 void going_back_hear_refusal(struct raft *raft, struct peer *peer,
@@ -740,10 +660,8 @@ struct raft_message *append_answer(struct raft *raft, bool accepted);
 void append_give_up_lease(struct raft *raft);
 
 /* readers.c, the follower: */
-/*
- * Ends the lease by which this follower answers reads. A lease is tied to a
- * random session number, and this call draws a new one.
- */
+/* Ends the lease by which this follower answers reads. A lease is tied to a
+ * random session number, and this call draws a new one. */
 void readers_begin_session(struct raft *raft);
 void readers_ask(struct raft *raft, struct raft_message *question);
 void readers_take_grant(struct raft *raft, const struct raft_message *reply);
@@ -767,11 +685,9 @@ void readers_met(struct raft *raft, const struct raft_message *m);
  * was truncated. */
 void absent_appended(struct raft *raft, const struct raft_entry *entry);
 void absent_truncated(struct raft *raft);
-/*
- * Returns true if the newest log entry that lists absent voters has the given
+/* Returns true if the newest log entry that lists absent voters has the given
  * term, and names node `id`. That node then has no lease from the leader of
- * `term`.
- */
+ * `term`. */
 bool absent_names(const struct raft *raft, uint64_t term, uint32_t id);
 bool absent_allows(const struct raft *raft, const struct progress *progress);
 
@@ -787,12 +703,10 @@ void replicate_recalled(struct raft *raft, const struct raft_recalled *recalled)
  * when the peer has answered. `advanced` says that its match index has risen.
  */
 void lagging_hear(struct raft *raft, struct progress *progress, bool advanced);
-/*
- * Returns the next log index at which to check whether a lagging follower's log
+/* Returns the next log index at which to check whether a lagging follower's log
  * agrees with ours. The follower has refused the entries after the index
  * `refused`, and has suggested the index `hint`. We have the entry at `hint`
- * only on the disk.
- */
+ * only on the disk. */
 uint64_t lagging_probe(struct progress *progress, uint64_t refused,
 		       uint64_t hint);
 /* Asks the host to read the entries from next_index on from its disk, unless
@@ -805,10 +719,8 @@ void lagging_view(const struct raft *raft, struct raft_view *view);
 /* A round is the leader's numbered request that all followers answer. Returns
  * the number of heartbeats after which a new round begins at the latest. */
 uint32_t replicate_round_heartbeats(const struct raft *raft);
-/*
- * Returns the usual time between two rounds. A round is the leader's numbered
- * request that all followers answer. Reads may cause extra rounds.
- */
+/* Returns the usual time between two rounds. A round is the leader's numbered
+ * request that all followers answer. Reads may cause extra rounds. */
 int64_t replicate_round_every_ns(const struct raft *raft);
 void replicate_round(struct raft *raft); /* begins a new round */
 uint64_t replicate_round_confirmed(const struct raft *raft);
@@ -822,16 +734,13 @@ void snapshot_installed(struct raft *raft,
 			const struct raft_window *window);
 void snapshot_failed(struct raft *raft, uint32_t peer);
 void snapshot_send(struct raft *raft, uint32_t to, struct progress *progress);
-/*
- * Returns the index up to which log entries may now be deleted from the disk; 0
- * if no further entries may be deleted.
- */
+/* Returns the index up to which log entries may now be deleted from the disk; 0
+ * if no further entries may be deleted. */
 uint64_t snapshot_disk_compaction(struct raft *raft);
 
 /* timeout_now.c */
 void transfer_start(struct raft *raft, uint32_t peer);
-/*
- * Hands the leadership over to the best successor among the voters that answer.
+/* Hands the leadership over to the best successor among the voters that answer.
  */
 void transfer_to_best(struct raft *raft);
 void transfer_advance(struct raft *raft);
@@ -870,11 +779,9 @@ bool reads_own_term_committed(const struct raft *raft);
 bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns);
 /* Returns, as text, why this node has no lease. */
 const char *reads_why_no_lease(const struct raft *raft);
-/*
- * A new leader may not know yet whether the commands of earlier leaders are
+/* A new leader may not know yet whether the commands of earlier leaders are
  * committed. Returns the index of the last such command, or 0 if there is none.
- * A read that relies on the lease must not depend on these commands (G4).
- */
+ * A read that relies on the lease must not depend on these commands (G4). */
 uint64_t reads_limbo(const struct raft *raft);
 
 #endif

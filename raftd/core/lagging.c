@@ -27,8 +27,7 @@ void lagging_hear(struct raft *raft, struct progress *progress, bool advanced)
 		lagging->active = false;
 }
 
-/*
- * Returns the index at which to look for agreement with the follower's log
+/* Returns the index at which to look for agreement with the follower's log
  * next.
  *
  * We do not know the terms of our entries that are only on the disk. So the

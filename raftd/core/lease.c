@@ -26,12 +26,10 @@ static int64_t lease_skew_ns(const struct lease_clock *clock, int64_t ns)
 	return units_scale_ppb(ns, clock->max_rate_ppb) + 1;
 }
 
-/*
- * `time` is an interval for another node's clock at an earlier instant. Since
+/* `time` is an interval for another node's clock at an earlier instant. Since
  * then, a second clock has advanced by between low_ns and high_ns. Returns the
  * interval for the first clock now, allowing for any difference in the two
- * clocks' rates.
- */
+ * clocks' rates. */
 static struct interval advance(struct interval time, int64_t low_ns,
 			       int64_t high_ns)
 {
@@ -91,12 +89,10 @@ static struct interval read_at(const struct lease_clock *clock, uint64_t epoch,
 	return unknown;
 }
 
-/*
- * Each leader's clock defines its own time scale. `now` is the present time by
+/* Each leader's clock defines its own time scale. `now` is the present time by
  * a new leader's clock. This function returns the present time by the previous
  * leader's clock. That is the previous clock's time at the change of leader,
- * plus the time that has passed since.
- */
+ * plus the time that has passed since. */
 static struct interval convert(const struct raft_handover *record,
 			       struct interval now)
 {
@@ -110,12 +106,10 @@ static struct interval convert(const struct raft_handover *record,
 	return advance(record->old, low_ns, high_ns);
 }
 
-/*
- * Each leader's clock defines the time for its term (epoch). If this node has
+/* Each leader's clock defines the time for its term (epoch). If this node has
  * no reading of that clock, the time is converted from a later leader's clock,
  * by the record of that change of leader. The recursion ends, because each such
- * record leads to a newer epoch.
- */
+ * record leads to a newer epoch. */
 struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 			       int64_t raw_ns)
 {

@@ -37,10 +37,8 @@
 struct lease_clock {
 	/* rho: the most that two raw clocks' rates differ */
 	uint32_t max_rate_ppb;
-	/*
-	 * The log's hand-over records, which convert times from one leader's
-	 * clock to the next leader's. Borrowed; NULL if there are none.
-	 */
+	/* The log's hand-over records, which convert times from one leader's
+	 * clock to the next leader's. Borrowed; NULL if there are none. */
 	const struct raft_window *window;
 	struct lease_reading {
 		uint64_t epoch; /* 0 if this slot is free */
@@ -61,12 +59,10 @@ void lease_clock_note(struct lease_clock *clock, uint64_t epoch, int64_t raw_ns,
  * (I7). */
 void lease_clock_forget(struct lease_clock *clock);
 
-/*
- * Converts this node's raw_ns to the time on the clock of the leader of term
+/* Converts this node's raw_ns to the time on the clock of the leader of term
  * `epoch`. raw_ns must not be earlier than any reading in *clock. If *clock has
  * no reading of that leader's clock, a later leader's time is converted by the
- * log's hand-over record. Returns an empty interval if the time is unknown.
- */
+ * log's hand-over record. Returns an empty interval if the time is unknown. */
 struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 			       int64_t raw_ns);
 
@@ -87,10 +83,8 @@ int64_t lease_older_from(const struct lease_clock *clock,
 			 const struct lease_entry *entry, int64_t duration_ns,
 			 int64_t raw_ns);
 
-/*
- * For an entry that this node made in its present term: returns the last raw
- * time at which the entry is younger than duration_ns.
- */
+/* For an entry that this node made in its present term: returns the last raw
+ * time at which the entry is younger than duration_ns. */
 int64_t lease_own_until(int64_t created_raw_ns, int64_t duration_ns);
 
 /* Returns the last raw instant, on this node's clock, of a lease that another

@@ -33,10 +33,8 @@ static void record_setting(struct raft *raft)
 static bool is_away(const struct raft *raft, uint32_t at)
 {
 	const struct peer *peer = &raft->peers[at];
-	/*
-	 * An idle follower answers only when the leader asks for answers, which
-	 * it does at intervals. So allow for two such intervals.
-	 */
+	/* An idle follower answers only when the leader asks for answers, which
+	 * it does at intervals. So allow for two such intervals. */
 	int64_t after_ns =
 		MAX(ABSENT_AFTER_NS, 2 * replicate_round_every_ns(raft));
 
@@ -87,10 +85,8 @@ static void record_absent(struct raft *raft)
 		const struct progress *p = &raft->peers[i].progress;
 		bool is = is_away(raft, i);
 
-		/*
-		 * A voter that answers again stays on the list of absent voters
-		 * until it asks for a reader lease.
-		 */
+		/* A voter that answers again stays on the list of absent voters
+		 * until it asks for a reader lease. */
 		news |= is != p->absent && (is || p->reader.asks);
 		away |= (uint32_t)(is || (p->absent && !p->reader.asks)) << i;
 	}

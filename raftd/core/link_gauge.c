@@ -1,5 +1,4 @@
-/*
- * Computes the loss rate, MTU and speed of one link from the echoes of probes.
+/* Computes the loss rate, MTU and speed of one link from the echoes of probes.
  */
 #include "raftd/core/link_gauge.h"
 
@@ -36,24 +35,18 @@
 /* A burst of probes (train) should queue no longer than this, because
  * heartbeats wait behind it. */
 #define TRAIN_QUEUE_NS (10 * NS_PER_MS)
-/*
- * The estimate of the round trip without queueing (base_rtt_ns) may rise by
- * this much in each round of probes, because routes change.
- */
+/* The estimate of the round trip without queueing (base_rtt_ns) may rise by
+ * this much in each round of probes, because routes change. */
 #define BASE_RISE_NS (2 * NS_PER_US)
 /* The rate is measured by this many gaps between the last probes of a burst. A
  * traffic shaper lets the first probes pass at full speed. */
 #define GAPS 7u
-/*
- * The gap between the arrivals of two back-to-back probes on a link of 165
+/* The gap between the arrivals of two back-to-back probes on a link of 165
  * Mbit/s. A smaller gap may show the speed of the hosts, and not that of the
- * link.
- */
+ * link. */
 #define NARROW_GAP_NS (60 * NS_PER_US)
-/*
- * 20 Mbit/s. If a link is slower, a doubtful measurement is repeated at once,
- * because a leader behind such a link must be found quickly.
- */
+/* 20 Mbit/s. If a link is slower, a doubtful measurement is repeated at once,
+ * because a leader behind such a link must be found quickly. */
 #define AMPLE_BYTES_PER_SEC 2500000u
 
 int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge)
@@ -272,12 +265,10 @@ static uint32_t next_train_length(const struct link_gauge *gauge)
 	return MIN(2 * gauge->train_length, TRAIN_MAX);
 }
 
-/*
- * Returns true if both the old reading and the new one (`found`) show at least
+/* Returns true if both the old reading and the new one (`found`) show at least
  * AMPLE_BYTES_PER_SEC. If there is no old reading, the new rate must be exact
  * and not just a lower bound. The reason is that a short burst of probes can
- * pass even a slow link at full speed.
- */
+ * pass even a slow link at full speed. */
 static bool is_ample(const struct link_reading *reading,
 		     const struct link_reading *found)
 {
@@ -302,13 +293,11 @@ static bool judge_train(struct link_gauge *gauge, int64_t unqueued_ns,
 					     : gauge->other_rate_rounds == 0;
 
 	gauge->doubt_can_wait = ample && rest_agrees && !rate_agrees;
-	/*
-	 * A long burst of probes (a train) has two purposes: it uses up a
+	/* A long burst of probes (a train) has two purposes: it uses up a
 	 * traffic shaper's allowance, and it shows losses. Neither applies
 	 * while other traffic fills the link's queue. That traffic has used up
 	 * the allowance already, and losses behind a queue are not counted. So
-	 * a short burst is enough then.
-	 */
+	 * a short burst is enough then. */
 	if (ample && found.narrow && unqueued_ns == 0)
 		gauge->train_length = TRAIN_FIRST;
 	else

@@ -73,23 +73,19 @@ struct link_gauge {
 
 	/* The round trip without any queue; 0 if it is not known. */
 	int64_t base_rtt_ns;
-	/*
-	 * True if the last round of probes has measured a different rate than
+	/* True if the last round of probes has measured a different rate than
 	 * `reading` has, but both rates are high and all else agrees. The
-	 * measurement is then not repeated at once.
-	 */
+	 * measurement is then not repeated at once. */
 	bool doubt_can_wait;
 	uint32_t train_length;
 	uint32_t train_count;
 	struct link_losses {
 		uint32_t echo_count, hole_count;
 	} trains[LINK_GAUGE_TRAINS];
-	/*
-	 * Each field counts consecutive rounds of probes: silent_rounds those
+	/* Each field counts consecutive rounds of probes: silent_rounds those
 	 * without any echo, and unsettled_rounds those that disagreed with
 	 * `reading`. large_lost_rounds counts those that lost the large probe,
-	 * and other_rate_rounds those that measured a different rate.
-	 */
+	 * and other_rate_rounds those that measured a different rate. */
 	uint32_t silent_rounds, unsettled_rounds;
 	uint32_t large_lost_rounds, other_rate_rounds;
 };
@@ -98,11 +94,9 @@ struct link_gauge {
  * round is under way. */
 int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge);
 
-/*
- * Begins a round of gauge->probe_count probes. Pass in_use if clients are
+/* Begins a round of gauge->probe_count probes. Pass in_use if clients are
  * writing. The round then includes a burst of probes that measures the rate; on
- * an unused link, that traffic is mostly avoided.
- */
+ * an unused link, that traffic is mostly avoided. */
 void link_gauge_begin(struct link_gauge *gauge, bool in_use, int64_t raw_ns);
 
 /* Records that the host sends probe `index` now. Returns the size of its

@@ -1,7 +1,5 @@
-/*
- * Compares the network links of all members. In this file, a node is identified
- * by its position in the list of members.
- */
+/* Compares the network links of all members. In this file, a node is identified
+ * by its position in the list of members. */
 #include "raftd/core/link_map.h"
 
 #include <string.h>

@@ -36,16 +36,12 @@ struct link_map {
 		struct link_row row;
 		int64_t row_raw_ns;
 	} nodes[RAFT_NODES_MAX]; /* by member position */
-	/*
-	 * Each voter reaches a quorum at some data rate, which the slowest link
-	 * to that quorum limits. This is the highest such rate of any voter.
-	 */
+	/* Each voter reaches a quorum at some data rate, which the slowest link
+	 * to that quorum limits. This is the highest such rate of any voter. */
 	uint32_t best_bytes_per_sec;
-	/*
-	 * The last raw time at which this node's links were good enough to
+	/* The last raw time at which this node's links were good enough to
 	 * lead. They are good enough if this node reaches a quorum without a
-	 * bad link, or if no voter does.
-	 */
+	 * bad link, or if no voter does. */
 	int64_t well_raw_ns;
 };
 
@@ -53,10 +49,8 @@ enum link_flaw {
 	LINK_FLAW_NONE,
 	LINK_FLAW_SLOW,
 	LINK_FLAW_MTU,
-	/*
-	 * The link loses packets. This flaw comes last, which ranks it as the
-	 * worst, because lost packets can look like the other two flaws.
-	 */
+	/* The link loses packets. This flaw comes last, which ranks it as the
+	 * worst, because lost packets can look like the other two flaws. */
 	LINK_FLAW_LOSSY,
 };
 

@@ -31,8 +31,7 @@ struct log_block {
 	uint8_t *data;
 };
 
-/*
- * Allocates all payload blocks; returns false if memory is short.
+/* Allocates all payload blocks; returns false if memory is short.
  *
  * The blocks together get twice the log's capacity. That is enough, because the
  * blocks in use are more than half full on average, apart from the oldest. A

@@ -13,11 +13,9 @@
 
 #include "raftd/core/raft.h"
 
-/*
- * Room beyond the configured capacity, for entries that must never be refused.
+/* Room beyond the configured capacity, for entries that must never be refused.
  * These are the first entry of a term, and one more batch on a follower whose
- * log is fuller than its leader's.
- */
+ * log is fuller than its leader's. */
 #define LOG_RESERVE_ENTRIES 1024
 #define LOG_RESERVE_BYTES   (1024 * 1024)
 
@@ -31,10 +29,8 @@ struct log {
 	uint64_t slot_count;	  /* twice the capacity, so moves are rare */
 	uint64_t first_slot;
 	uint64_t count;
-	/*
-	 * The entries are moved back to the array's start a few at a time. This
-	 * is the number that are copied so far.
-	 */
+	/* The entries are moved back to the array's start a few at a time. This
+	 * is the number that are copied so far. */
 	uint64_t slid;
 	uint64_t capacity;
 	uint64_t capacity_bytes;

@@ -15,8 +15,7 @@
  * may pause for some seconds on a full link. */
 #define MAJORITY_STALL_NS (10 * NS_PER_SEC)
 
-/*
- * raw_ns has one time for each member, in the order of raft->members. Returns
+/* raw_ns has one time for each member, in the order of raft->members. Returns
  * the latest time T such that a quorum of the members has a time of at least T.
  */
 static int64_t reached_ns(const struct raft *raft,
@@ -58,8 +57,7 @@ static bool has_backlog(const struct raft *raft, const struct progress *p)
 			MAJORITY_BACKLOG_BYTES);
 }
 
-/*
- * Returns how long a peer may be silent before the leader stops counting it
+/* Returns how long a peer may be silent before the leader stops counting it
  * towards its quorum (check-quorum).
  *
  * The usual limit, usual_ns, is computed from the fastest peers. It is too

@@ -1,5 +1,4 @@
-/*
- * Keeps this node's own lower and upper bound for the present cluster time (its
+/* Keeps this node's own lower and upper bound for the present cluster time (its
  * reckoning). Also chooses the cluster time from which a new leader continues.
  */
 #include "raftd/core/present.h"
@@ -12,12 +11,10 @@
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
-/*
- * When no node knows cluster time, a new leader takes the median of the voters'
+/* When no node knows cluster time, a new leader takes the median of the voters'
  * guesses from their wall clocks. Those guesses are a little old when they
  * arrive. So the leader uses its own guess if that is ahead of the median by at
- * most this much.
- */
+ * most this much. */
 #define WALL_AGREES_NS NS_PER_SEC
 
 static int64_t steady_ns(const struct raft *raft)
@@ -57,11 +54,9 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
-/*
- * Returns the present date and time. That is the wall clock, unless it is far
+/* Returns the present date and time. That is the wall clock, unless it is far
  * from the UTC of the time reference; then it is that UTC. A wrong wall clock
- * is not used, because it may have another error after the next boot.
- */
+ * is not used, because it may have another error after the next boot. */
 static int64_t date_ns(const struct raft *raft)
 {
 	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_SAME_NS
@@ -74,12 +69,10 @@ static bool is_lead(int64_t lead_ns)
 	return lead_ns < INT64_MAX / 2 && lead_ns > INT64_MIN / 2;
 }
 
-/*
- * Returns cluster time minus the wall clock; 0 if the wall clock shows no
+/* Returns cluster time minus the wall clock; 0 if the wall clock shows no
  * plausible date. Cluster time here is the internal time that leaders stamp on
  * entries. The difference may have any size, because that internal time does
- * not follow when the wall clocks are set. Only the times of files do.
- */
+ * not follow when the wall clocks are set. Only the times of files do. */
 static int64_t wall_lead_ns(const struct raft *raft)
 {
 	struct raft_reckoning known = known_now(raft);
@@ -91,13 +84,11 @@ static int64_t wall_lead_ns(const struct raft *raft)
 								   : 0;
 }
 
-/*
- * Guesses the internal time that leaders stamp on entries, for a start after
+/* Guesses the internal time that leaders stamp on entries, for a start after
  * all nodes were down. The guess is the wall clock plus the last known
  * difference between the two. So the internal time advances as much as the wall
  * clock did meanwhile. Times of files are the internal time plus a stored
- * offset, and that offset stays right.
- */
+ * offset, and that offset stays right. */
 static int64_t guess_ns(const struct raft *raft)
 {
 	int64_t lead_ns = wall_lead_ns(raft);
@@ -150,12 +141,10 @@ void present_load(struct raft *raft, const struct raft_restart *restart)
 	present_take_stamp(raft, log_last_stamp(&raft->log));
 }
 
-/*
- * `rates` limits how fast a leader's clock may drift from ours. Raises those
+/* `rates` limits how fast a leader's clock may drift from ours. Raises those
  * limits if timesyncd has measured a drift that is surely above the configured
  * max_rate_ppb. The limits never fall again, because the same node may lead
- * again.
- */
+ * again. */
 static void widen_rates(struct reckoning_rates *rates,
 			const struct raft_now *now)
 {
@@ -332,11 +321,9 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 	if (m->time.answers == present->question)
 		present->answered = true;
-	/*
-	 * This node's own bounds for cluster time may contradict the leader's
+	/* This node's own bounds for cluster time may contradict the leader's
 	 * answer. The leader's clock defines cluster time, so our clock must
-	 * then have jumped. Use the answer instead.
-	 */
+	 * then have jumped. Use the answer instead. */
 	if (reckoning_is_bounded(&told) &&
 	    known.time.low_ns > told.time.high_ns)
 		present->known = told;

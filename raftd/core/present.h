@@ -34,19 +34,15 @@ struct present {
 	bool answered;
 	bool disrupted; /* this node's clock was disrupted since it asked */
 
-	/*
-	 * The voters' guesses of the cluster time in this election, each from
+	/* The voters' guesses of the cluster time in this election, each from
 	 * the voter's wall clock. Each guess is stored as an offset from our
 	 * steady clock (raw time plus suspended time), so that it stays valid
-	 * as time passes.
-	 */
+	 * as time passes. */
 	int64_t wall_ns[RAFT_NODES_MAX];
 	uint32_t wall_count;
-	/*
-	 * On a leader that was elected after all nodes were down: the downtime
+	/* On a leader that was elected after all nodes were down: the downtime
 	 * that it has added to cluster time. It has estimated that downtime
-	 * from the voters' wall clocks.
-	 */
+	 * from the voters' wall clocks. */
 	int64_t guessed_ns;
 	/* On the leader: true once a quorum knows an interval for this leader's
 	 * time. Only then may readers see that time (I14). */
@@ -55,16 +51,12 @@ struct present {
 
 /* A peer's last question for the cluster time to this leader or candidate. */
 struct present_asker {
-	/*
-	 * The number of the question; 0 if the peer runs an earlier release,
-	 * which asks no questions.
-	 */
+	/* The number of the question; 0 if the peer runs an earlier release,
+	 * which asks no questions. */
 	uint64_t question;
 	int64_t heard_raw_ns;
-	/*
-	 * The last term in which the peer reported that it has a lower and an
-	 * upper limit for the leader's time.
-	 */
+	/* The last term in which the peer reported that it has a lower and an
+	 * upper limit for the leader's time. */
 	uint64_t knows_term;
 };
 
@@ -97,16 +89,12 @@ void present_hear_follower(struct raft *raft, const struct raft_message *m);
 void present_hear_voter(struct raft *raft, const struct raft_message *m);
 void present_hear_leader(struct raft *raft, const struct raft_message *m);
 
-/*
- * Call it on a new leader. Returns the earliest cluster time from which this
- * leader may continue counting.
- */
+/* Call it on a new leader. Returns the earliest cluster time from which this
+ * leader may continue counting. */
 int64_t present_start_ns(struct raft *raft);
-/*
- * Call it when this new leader has begun its own time scale (raft->timeline).
+/* Call it when this new leader has begun its own time scale (raft->timeline).
  * From then on, its own clock defines cluster time, so this node knows that
- * time exactly.
- */
+ * time exactly. */
 void present_carry(struct raft *raft);
 
 #endif

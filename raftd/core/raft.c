@@ -7,12 +7,10 @@
 
 #include "common/check.h"
 
-/*
- * Allocates the log in memory; returns false if memory is short. The whole
+/* Allocates the log in memory; returns false if memory is short. The whole
  * stored log must fit, even if the configured limits were lowered since. Such a
  * log also gets some spare room until the next snapshot. On a full disk, that
- * snapshot may first need a new command that frees space.
- */
+ * snapshot may first need a new command that frees space. */
 static bool raft_allocate_log(struct raft *raft,
 			      const struct raft_restart *restart)
 {
@@ -65,12 +63,10 @@ static bool raft_disk_log_is_stale(const struct raft *raft,
 	return last->index != snapshot->index || last->term != snapshot->term;
 }
 
-/*
- * Returns the entry after which the log in memory begins at a restart. Normally
+/* Returns the entry after which the log in memory begins at a restart. Normally
  * that is a little before the snapshot's last entry, by at most margin_entries
  * and margin_bytes. If the log on the disk lacks the snapshot's last entry, the
- * log in memory begins right after the snapshot.
- */
+ * log in memory begins right after the snapshot. */
 static struct raft_snapshot_meta
 raft_restart_base(const struct raft *raft, const struct raft_restart *restart)
 {
@@ -429,12 +425,10 @@ static void raft_take_now(struct raft *raft, const struct raft_now *now)
 		readers_begin_session(raft);
 	}
 	present_take_now(raft, disrupted, slept);
-	/*
-	 * Record the present cluster time; it is used to judge the age of log
+	/* Record the present cluster time; it is used to judge the age of log
 	 * entries. Each leader's time has its own epoch number. Ignore an epoch
 	 * above our term, because no entry in our log has a timestamp of that
-	 * epoch.
-	 */
+	 * epoch. */
 	if (now->usable && now->epoch != 0 && now->epoch <= raft->term &&
 	    now->epoch != raft->timeline.epoch &&
 	    !interval_is_empty(now->cluster))
@@ -631,11 +625,9 @@ static void raft_view_peers(const struct raft *raft, struct raft_view *view)
 				raft_view_peer(raft, i);
 }
 
-/*
- * Sets received_index and early_index. Another process that answers reads by
+/* Sets received_index and early_index. Another process that answers reads by
  * this node's lease needs them, to know which uncommitted entries may affect a
- * read.
- */
+ * read. */
 static void raft_view_readers(const struct raft *raft, struct raft_view *view)
 {
 	view->received_index = raft->role == RAFT_LEADER ?

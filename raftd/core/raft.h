@@ -38,11 +38,9 @@
 
 struct raft;
 
-/*
- * A timestamp of a log entry. Each leader takes timestamps from its own raw
+/* A timestamp of a log entry. Each leader takes timestamps from its own raw
  * clock, plus an offset. `epoch` is that leader's term, and so says whose clock
- * was used (CONSENSUS.md I1).
- */
+ * was used (CONSENSUS.md I1). */
 struct raft_stamp {
 	uint64_t epoch; /* the term of the leader whose clock made the stamp */
 	int64_t ts_ns;	/* strictly rises along the log (I4) */
@@ -71,22 +69,17 @@ struct raft_entry {
 	uint32_t bytes;
 };
 
-/*
- * The hand-over record, which is the data of a term's first entry (I3). Each
+/* The hand-over record, which is the data of a term's first entry (I3). Each
  * leader stamps entries by its own clock, and its term is called that clock's
  * epoch. This record converts stamps of the old epoch to the new one; each
  * conversion adds to the error. raft_handover_encode() gives it a fixed
- * little-endian form.
- */
+ * little-endian form. */
 struct raft_handover {
 	uint64_t old_epoch;	 /* 0 if no earlier epoch is known */
-	/*
-	 * The time by the previous leader's clock at the instant when the new
-	 * leader's clock took over; empty if it is not known.
-	 */
+	/* The time by the previous leader's clock at the instant when the new
+	 * leader's clock took over; empty if it is not known. */
 	struct interval old;
-	/*
-	 * The time by the new leader's clock at the instant when it took over.
+	/* The time by the new leader's clock at the instant when it took over.
 	 */
 	int64_t new_ts_ns;
 	/* The most by which two raw clocks' rates differ, as the new leader has
@@ -109,11 +102,9 @@ struct raft_lease {
 	uint64_t index;
 	struct raft_stamp stamp; /* the stamp of that entry */
 	int64_t duration_ns;	 /* of each lease; 0 if leases are off */
-	/*
-	 * How long the leases of earlier entries may still last, counted from
+	/* How long the leases of earlier entries may still last, counted from
 	 * this setting's entry. It is needed because an earlier setting may
-	 * have had a longer duration.
-	 */
+	 * have had a longer duration. */
 	int64_t past_ns;
 };
 #define RAFT_LEASE_BYTES 24
@@ -124,12 +115,10 @@ void raft_lease_encode(const struct raft_lease *lease,
 RFS_MUST_USE enum rfs_err raft_lease_decode(const void *image, size_t bytes,
 					    struct raft_lease *lease);
 
-/*
- * The log's lease state at one index, called a window. It has the lease
+/* The log's lease state at one index, called a window. It has the lease
  * duration in force, and the records of the last changes of leader. Those
  * records convert earlier leaders' timestamps to the newest leader's clock.
- * Each snapshot carries the window of its index (I9).
- */
+ * Each snapshot carries the window of its index (I9). */
 #define RAFT_HANDOVERS_MAX 4
 struct raft_window {
 	struct raft_lease lease;
@@ -242,10 +231,8 @@ struct raft_now {
 	int64_t slept_ns;
 };
 
-/*
- * A limit for suspends of the machine that the caller of the core may miss. It
- * must notice them once their total length reaches this value.
- */
+/* A limit for suspends of the machine that the caller of the core may miss. It
+ * must notice them once their total length reaches this value. */
 #define RAFT_SLEEP_UNSEEN_NS 200000
 
 /* How much a node knows of the present cluster time (reckoning.h). */
@@ -253,10 +240,8 @@ enum raft_trust {
 	RAFT_TRUST_NONE = 0,
 	/* only a lower bound; both ends of the interval are equal */
 	RAFT_TRUST_AT_LEAST = 1,
-	/*
-	 * The node has a lower and an upper bound. But its clock may have
-	 * jumped since it measured them.
-	 */
+	/* The node has a lower and an upper bound. But its clock may have
+	 * jumped since it measured them. */
 	RAFT_TRUST_DOUBTED = 2,
 	RAFT_TRUST_SURE = 3,
 };
@@ -285,23 +270,17 @@ struct raft_memo {
  * in messages of earlier releases. */
 struct raft_time {
 	uint64_t question;
-	/*
-	 * True if the sender has a lower and an upper bound for the clock of
-	 * this term's leader.
-	 */
+	/* True if the sender has a lower and an upper bound for the clock of
+	 * this term's leader. */
 	bool knows;
 	uint64_t answers;
 	enum raft_trust trust;
 	uint64_t epoch;
-	/*
-	 * In an answer: a lower bound of cluster time when the answer was made.
-	 * `epoch` is the term of the leader whose clock gives that time.
-	 */
+	/* In an answer: a lower bound of cluster time when the answer was made.
+	 * `epoch` is the term of the leader whose clock gives that time. */
 	int64_t low_ns;
-	/*
-	 * In an answer: an upper bound of cluster time when the question
-	 * arrived.
-	 */
+	/* In an answer: an upper bound of cluster time when the question
+	 * arrived. */
 	int64_t high_ns;
 	int64_t guess_ns; /* the time as guessed from the voter's wall clock */
 };
@@ -319,10 +298,8 @@ enum raft_message_type {
 	RAFT_MSG_READ_INDEX = 6,
 	RAFT_MSG_READ_INDEX_REPLY = 7,
 	RAFT_MSG_TIMEOUT_NOW = 8,  /* leadership transfer */
-	/*
-	 * Exchanged by the first nodes of a new cluster. They may vote only
-	 * after all of them have answered (founding.h).
-	 */
+	/* Exchanged by the first nodes of a new cluster. They may vote only
+	 * after all of them have answered (founding.h). */
 	RAFT_MSG_FOUNDING = 9,
 };
 
@@ -331,17 +308,13 @@ enum raft_founding_phase {
 	/* May vote. This is also the phase of a node that joined a cluster, and
 	 * of a log from a release without phases. */
 	RAFT_FOUNDED = 0,
-	/*
-	 * May not vote. This node is one of the cluster's first nodes
+	/* May not vote. This node is one of the cluster's first nodes
 	 * (founders), and its disk is empty. It cannot tell yet whether the
-	 * cluster is new, or whether it has lost its log.
-	 */
+	 * cluster is new, or whether it has lost its log. */
 	RAFT_FRESH = 1,
-	/*
-	 * May not vote yet. All of the cluster's first nodes have answered that
+	/* May not vote yet. All of the cluster's first nodes have answered that
 	 * they may not vote either, so the cluster is new. This node has stored
-	 * that fact on its disk.
-	 */
+	 * that fact on its disk. */
 	RAFT_MARKED = 2,
 	/* May vote, as the only member: an operator lets this node go on alone
 	 * after a majority was lost (rescue.h). */
@@ -369,21 +342,17 @@ struct raft_snapshot_meta {
 	struct raft_stamp stamp;
 };
 
-/*
- * The floor: the last entry that a node ever made durable. A node stores it
+/* The floor: the last entry that a node ever made durable. A node stores it
  * when its disk has lost entries, and does not stand for election until its log
- * reaches that entry again (repair.h). The index is 0 if nothing was lost.
- */
+ * reaches that entry again (repair.h). The index is 0 if nothing was lost. */
 struct raft_floor {
 	uint64_t index;
 	uint64_t term;
 };
 
-/*
- * Bits that say why a node is unfit to lead (fitness.h). The caller of the core
+/* Bits that say why a node is unfit to lead (fitness.h). The caller of the core
  * reports the first three bits and the last three, by RAFT_EV_HOST. The core
- * finds the others.
- */
+ * finds the others. */
 #define RAFT_UNFIT_DISK_FULL	1u  /* its log cannot grow */
 /* Its storaged is gone, or is restoring a snapshot. */
 #define RAFT_UNFIT_UNSERVED	2u
@@ -422,10 +391,8 @@ struct raft_went_back {
 	/* The index that the follower had acknowledged; 0 if this node never
 	 * saw the follower lose entries. */
 	uint64_t acknowledged_index;
-	/*
-	 * The highest index that the follower may still have had when its loss
-	 * of entries was found.
-	 */
+	/* The highest index that the follower may still have had when its loss
+	 * of entries was found. */
 	uint64_t held_index;
 	int64_t raw_ns;
 };
@@ -487,12 +454,10 @@ struct raft_message {
 			/* The leader asked for this election, so there was no
 			 * pre-vote. Voters do not read this flag. */
 			bool transfer;
-			/*
-			 * True if the candidate's software version supports
+			/* True if the candidate's software version supports
 			 * leases that followers renew by their answers
 			 * (promises). As leader, such a candidate waits for a
-			 * lease of that kind to end before it commits (G8).
-			 */
+			 * lease of that kind to end before it commits (G8). */
 			bool promises;
 			uint64_t last_index;
 			uint64_t last_term;
@@ -506,11 +471,9 @@ struct raft_message {
 			/* In a granted vote: the voter has neither heard a
 			 * leader nor led since raft_new(). */
 			bool cold;
-			/*
-			 * The time since the voter last agreed to renew a
+			/* The time since the voter last agreed to renew a
 			 * leader's lease (renewal.h); 0 if the voter does not
-			 * tell it.
-			 */
+			 * tell it. */
 			int64_t promise_age_ns;
 		} vote_reply;
 		struct {
@@ -519,11 +482,9 @@ struct raft_message {
 			/* The previous entry's stamp; 0 if it is not told. */
 			int64_t previous_ts_ns;
 			uint64_t commit_index;
-			/*
-			 * The leader numbers its requests for answers; this is
+			/* The leader numbers its requests for answers; this is
 			 * the present number. A follower that echoes it
-			 * confirms that the sender still leads.
-			 */
+			 * confirms that the sender still leads. */
 			uint64_t round;
 			const struct raft_entry *entries;
 			uint32_t count;
@@ -535,24 +496,18 @@ struct raft_message {
 			int64_t rest_ns;
 			/* The interval of heartbeats; 0 if it is not told. */
 			int64_t interval_ns;
-			/*
-			 * The lowest log index that some member may still need;
-			 * 0 if the leader does not tell it.
-			 */
+			/* The lowest log index that some member may still need;
+			 * 0 if the leader does not tell it. */
 			uint64_t needed_index;
 			struct raft_budget budget;
-			/*
-			 * The leader asks to renew its lease up to this time on
+			/* The leader asks to renew its lease up to this time on
 			 * its own raw clock; 0 if it does not ask. By echoing
 			 * the value, the follower promises that a new leader
-			 * will wait for that lease (renewal.h).
-			 */
+			 * will wait for that lease (renewal.h). */
 			int64_t renewal_ns;
-			/*
-			 * True if a commit is late, but the followers that it
+			/* True if a commit is late, but the followers that it
 			 * needs are still making progress. Such a delay is not
-			 * treated as an outage (U-11).
-			 */
+			 * treated as an outage (U-11). */
 			bool catching_up;
 		} append;
 		struct {
@@ -575,10 +530,8 @@ struct raft_message {
 			/* The length of the longest recent hang of the sender's
 			 * storaged (fitness.h). */
 			int64_t hung_ns;
-			/*
-			 * True if the sender's log is full. It accepts no more
-			 * entries until it has taken a snapshot.
-			 */
+			/* True if the sender's log is full. It accepts no more
+			 * entries until it has taken a snapshot. */
 			bool full;
 			/* the sender still fetches committed file data */
 			bool filling;
@@ -587,35 +540,28 @@ struct raft_message {
 			struct raft_budget budget;
 			/* No client of the sender needs the log (idle.h). */
 			bool idle;
-			/*
-			 * The sender's election timeout, as computed from its
+			/* The sender's election timeout, as computed from its
 			 * measured round trips (heartbeat.h); 0 if it is not
-			 * told.
-			 */
+			 * told. */
 			int64_t patience_ns;
 			/* The error bound of the sender's clock; 0 if it has
 			 * none. */
 			int64_t bound_ns;
 			bool reads; /* the sender's release has reader leases */
-			/*
-			 * The sender's release can renew the leader's lease by
-			 * echoing renewal_ns (renewal.h).
-			 */
+			/* The sender's release can renew the leader's lease by
+			 * echoing renewal_ns (renewal.h). */
 			bool promises;
-			/*
-			 * The time up to which the leader last asked to renew
+			/* The time up to which the leader last asked to renew
 			 * its lease, on the leader's raw clock; 0 if it has not
 			 * asked. By sending this time back, the follower
 			 * promises that a new leader will wait for that lease.
 			 */
 			int64_t renewal_ns;
-			/*
-			 * The number of the sender's present session. A session
+			/* The number of the sender's present session. A session
 			 * is a period in which a follower follows one leader
 			 * without a break. The follower's right to answer reads
 			 * itself (its reader lease) ends with the session
-			 * (readers.c).
-			 */
+			 * (readers.c). */
 			uint64_t session;
 			/* The sender's log agrees with the leader's up to here,
 			 * durable or not. UINT64_MAX means that the sender gave
@@ -631,10 +577,8 @@ struct raft_message {
 			/* the present raw time of the asker */
 			int64_t raw_ns;
 			uint64_t received_index;
-			/*
-			 * True if this read must not cause a renewal of the
-			 * leader's lease (G6).
-			 */
+			/* True if this read must not cause a renewal of the
+			 * leader's lease (G6). */
 			bool is_patient;
 		} read_index;
 		struct {
@@ -643,10 +587,8 @@ struct raft_message {
 			uint64_t index;
 			/* The entry at `index` is not known to be committed. */
 			bool in_limbo;
-			/*
-			 * How long the follower may answer reads itself (its
-			 * reader lease), counted from raw_ns.
-			 */
+			/* How long the follower may answer reads itself (its
+			 * reader lease), counted from raw_ns. */
 			int64_t remaining_ns;
 			/* The time of the asker's question, on the asker's raw
 			 * clock. */
@@ -674,12 +616,10 @@ struct raft_message {
 	};
 };
 
-/*
- * Returns a copy of an AppendEntries that may overtake earlier messages (E16).
+/* Returns a copy of an AppendEntries that may overtake earlier messages (E16).
  * The copy has no entries and a previous_index of 0, so it is never refused.
  * Other AppendEntries must arrive in order. If a message with is_heartbeat is
- * queued behind entries, the host also sends this copy ahead of them.
- */
+ * queued behind entries, the host also sends this copy ahead of them. */
 struct raft_message raft_overtaking_heartbeat(const struct raft_message *append);
 
 /* A node is idle after this long without a client (idle.h). */
@@ -723,11 +663,9 @@ enum raft_event_type {
 	 * voters are not affected. Before the first such event, the host counts
 	 * as having all data. */
 	RAFT_EV_FILLING,
-	/*
-	 * A client waits for a command that was forwarded to the leader, so
+	/* A client waits for a command that was forwarded to the leader, so
 	 * this node must not count as idle. While the client waits, repeat the
-	 * event within RAFT_IDLE_AFTER_NS.
-	 */
+	 * event within RAFT_IDLE_AFTER_NS. */
 	RAFT_EV_NEEDED,
 	RAFT_EV_RECALLED,	/* the answer to one of effects.recalls */
 	/* Sets this node's budget, a limit on the rate of log traffic. A
@@ -826,13 +764,11 @@ struct raft_event {
 	union {
 		const struct raft_message *message; /* RECEIVE */
 		struct {
-			/*
-			 * For RAFT_EV_PERSISTED: the last entry that is
+			/* For RAFT_EV_PERSISTED: the last entry that is
 			 * durable. Its term is given too, so that a truncated
 			 * entry never counts. After a truncation or reset of
 			 * the log, the caller reports only entries that it has
-			 * written since then.
-			 */
+			 * written since then. */
 			uint64_t index;
 			uint64_t term;
 		} persisted;
@@ -842,10 +778,8 @@ struct raft_event {
 		} propose;
 		struct {
 			uint64_t id; /* READ: comes back in effects.reads */
-			/*
-			 * True if this read must not cause a renewal of the
-			 * leader's lease (G6).
-			 */
+			/* True if this read must not cause a renewal of the
+			 * leader's lease (G6). */
 			bool is_patient;
 		} read;
 		struct {
@@ -918,13 +852,11 @@ struct raft_read_done {
 	uint64_t id;
 	enum rfs_err err;
 	uint64_t index;
-	/*
-	 * A new leader's log may have entries of earlier leaders that are not
+	/* A new leader's log may have entries of earlier leaders that are not
 	 * known to be committed, and may never be. If the entry at `index` is
 	 * one of them, this is the new leader's term; otherwise it is 0. The
 	 * read need not wait for that entry if no command up to there can
-	 * change its answer (G5).
-	 */
+	 * change its answer (G5). */
 	uint64_t limbo_term;
 	bool by_lease; /* the read was answered without a message */
 };
@@ -933,14 +865,12 @@ struct raft_read_done {
  * belong to the core, and are valid until the next step. Fields that this step
  * does not use are zero. */
 struct raft_effects {
-	/*
-	 * An order to discard the log; its index is 0 if there is no such
+	/* An order to discard the log; its index is 0 if there is no such
 	 * order. It is given if the leader's log contradicts entries that are
 	 * committed here (E7). The caller then carries out no other effect. It
 	 * stores this value in the hard state as `floor`, the entry that the
 	 * log must reach again. It then discards log and snapshot, and starts
-	 * again.
-	 */
+	 * again. */
 	struct raft_floor contradicted_floor;
 
 	bool hard_state_changed; /* make the next five fields durable first */
@@ -950,11 +880,9 @@ struct raft_effects {
 	 * new leader uses its voters' values to prove that no other node has
 	 * led since the last entry of its log (I10). */
 	uint64_t supported_term;
-	/*
-	 * If the disk has lost entries: the last entry that was durable before
+	/* If the disk has lost entries: the last entry that was durable before
 	 * the loss. Its index is 0 if nothing was lost, or if all lost entries
-	 * were received again.
-	 */
+	 * were received again. */
 	struct raft_floor floor;
 	struct raft_founding founding;
 
@@ -989,12 +917,10 @@ struct raft_effects {
 	const struct raft_read_done *reads;
 	uint32_t read_count;
 
-	/*
-	 * Entries up to this index may be deleted from the disk; 0 if this step
+	/* Entries up to this index may be deleted from the disk; 0 if this step
 	 * frees none. An entry is freed once a snapshot covers it and it is
 	 * durable. So this effect may come some steps after the event that
-	 * reported the snapshot.
-	 */
+	 * reported the snapshot. */
 	uint64_t compact_to;
 
 	int64_t deadline_raw_ns; /* always set: when the next TICK is due */
@@ -1034,36 +960,29 @@ struct raft_config {
 	int64_t lease_ns;
 	/* rho: the most by which the rates of any two raw clocks differ. */
 	uint32_t max_rate_ppb;
-	/*
-	 * When a leader is gone, timesyncd goes on publishing the time of that
-	 * leader's clock for this long; 0 means for ever.
-	 */
+	/* When a leader is gone, timesyncd goes on publishing the time of that
+	 * leader's clock for this long; 0 means for ever. */
 	int64_t holdover_ns;
 	/* The most entries under way to one follower. */
 	uint32_t inflight_entries_max;
 	uint64_t inflight_bytes_max;
 	uint64_t log_entries_max; /* kept in memory between snapshots */
 	uint64_t log_bytes_max;
-	/*
-	 * The memory that is allocated for the log. These values apply only if
+	/* The memory that is allocated for the log. These values apply only if
 	 * they exceed log_entries_max and log_bytes_max. A follower needs the
 	 * extra room for entries that were under way when its log became full,
-	 * and for entries that no snapshot can free.
-	 */
+	 * and for entries that no snapshot can free. */
 	uint64_t log_entries_capacity, log_bytes_capacity;
-	/*
-	 * After a snapshot, the last entries that it covers stay in memory
+	/* After a snapshot, the last entries that it covers stay in memory
 	 * while there is room. These two fields limit the number and the total
-	 * size of those entries.
-	 */
+	 * size of those entries. */
 	uint64_t margin_entries, margin_bytes;
 	bool recalls; /* the host answers effects.recalls */
 	uint64_t seed;
 	struct story story;
 };
 
-/*
- * What the disk held at the start: the hard state, the snapshot and the
+/* What the disk held at the start: the hard state, the snapshot and the
  * entries. All zero describes an empty node that may vote.
  *
  * The entries must be in order and without a gap, and the first index is at
@@ -1116,12 +1035,10 @@ void raft_step(struct raft *raft, const struct raft_event *event,
 
 int64_t raft_deadline_ns(const struct raft *raft);
 
-/*
- * A follower that agrees to renew a leader's lease promises that the next
+/* A follower that agrees to renew a leader's lease promises that the next
  * leader will wait for that lease. Returns the raw time at which this node's
  * promises end. A release before 0.18.0 ignores promises, so it must not run in
- * this node's place before then (G11).
- */
+ * this node's place before then (G11). */
 int64_t raft_promised_until_ns(const struct raft *raft);
 
 void raft_memo(const struct raft *raft, struct raft_memo *memo);
@@ -1187,25 +1104,18 @@ enum raft_standing {
 
 /* What determines the election timeout. */
 enum raft_timeout_from {
-	/*
-	 * The timeout is the configured minimum, because the measurements would
-	 * give a shorter one.
-	 */
+	/* The timeout is the configured minimum, because the measurements would
+	 * give a shorter one. */
 	RAFT_TIMEOUT_FLOOR = 0,
-	/*
-	 * The timeout is the configured maximum, because the round trips to a
-	 * quorum are not known.
-	 */
+	/* The timeout is the configured maximum, because the round trips to a
+	 * quorum are not known. */
 	RAFT_TIMEOUT_UNMEASURED = 1,
 	RAFT_TIMEOUT_ROUND_TRIP = 2, /* ten times the round trip to a quorum */
 	RAFT_TIMEOUT_SILENCES = 3,   /* twice the leader's usual silence */
-	/*
-	 * The timeout is the configured maximum, because the measurements would
-	 * give a longer one.
-	 */
+	/* The timeout is the configured maximum, because the measurements would
+	 * give a longer one. */
 	RAFT_TIMEOUT_CEILING = 4,
-	/*
-	 * The timeout is three times the configured minimum. That holds until
+	/* The timeout is three times the configured minimum. That holds until
 	 * this node has measured the usual gaps between the leader's messages.
 	 */
 	RAFT_TIMEOUT_LEARNING = 5,
@@ -1219,30 +1129,23 @@ struct raft_heartbeat {
 		RAFT_HEARTBEAT_UNKNOWN = 0,  /* no leader has announced one */
 		/* `node` is the leader that announced it */
 		RAFT_HEARTBEAT_LEADER = 1,
-		/*
-		 * The interval is the configured minimum, because the round
-		 * trips would give a shorter one.
-		 */
+		/* The interval is the configured minimum, because the round
+		 * trips would give a shorter one. */
 		RAFT_HEARTBEAT_FLOOR = 2,
 		RAFT_HEARTBEAT_NETWORK = 3,  /* the round trips of `node` */
 		/* `node` has not reported its election timeout */
 		RAFT_HEARTBEAT_UNTOLD = 4,
-		/*
-		 * The interval is halved, because the clock of `node` has no
-		 * error bound.
-		 */
+		/* The interval is halved, because the clock of `node` has no
+		 * error bound. */
 		RAFT_HEARTBEAT_UNSYNCED = 5,
-		/*
-		 * The interval is halved, because the error bound of the clock
-		 * of `node` is too wide.
-		 */
+		/* The interval is halved, because the error bound of the clock
+		 * of `node` is too wide. */
 		RAFT_HEARTBEAT_BOUND = 6,
 	} from;
 	uint32_t node;
 };
 
-/*
- * The state that the consensus page (shared memory) and `raftfs status` show.
+/* The state that the consensus page (shared memory) and `raftfs status` show.
  *
  * A node may answer reads locally up to lease_until_raw_ns on its raw clock (G3
  * and G4 on the leader, L4 on a follower). shm/conspage.h has the check. A
@@ -1262,31 +1165,23 @@ struct raft_view {
 	struct raft_stamp base_stamp;
 	uint64_t snapshot_index;
 	uint64_t log_bytes; /* payload of the entries after the snapshot */
-	/*
-	 * Two running totals of the log's payload bytes, counted since this
+	/* Two running totals of the log's payload bytes, counted since this
 	 * process started. first_bytes covers the entries before first_index,
-	 * and commit_bytes those up to commit_index.
-	 */
+	 * and commit_bytes those up to commit_index. */
 	uint64_t first_bytes, commit_bytes;
 	/* the leader's limit on the rate of log traffic */
 	struct raft_budget budget;
-	/*
-	 * The lowest log index that some member may still need; 0 if that is
-	 * not known.
-	 */
+	/* The lowest log index that some member may still need; 0 if that is
+	 * not known. */
 	uint64_t needed_index;
-	/*
-	 * On the leader: the lowest log index needed by the peers that catch up
+	/* On the leader: the lowest log index needed by the peers that catch up
 	 * from the disk or by a snapshot. It is UINT64_MAX if there is no such
 	 * peer. catchup_raw_ns is the last time at which such a peer began to
-	 * catch up, or made progress.
-	 */
+	 * catch up, or made progress. */
 	uint64_t catchup_index;
 	int64_t catchup_raw_ns;
-	/*
-	 * True if a commit is late, but the nodes that it needs are still
-	 * making progress. Such a delay is not treated as an outage (U-11).
-	 */
+	/* True if a commit is late, but the nodes that it needs are still
+	 * making progress. Such a delay is not treated as an outage (U-11). */
 	bool catching_up;
 	/* On the leader: the last command of earlier leaders that is not known
 	 * to be committed; 0 if there is none. It stays the same until an entry
@@ -1295,11 +1190,9 @@ struct raft_view {
 	/* On the leader, last_index. On a follower, the last entry that is
 	 * known to match the leader's log. */
 	uint64_t received_index;
-	/*
-	 * The last entry that storaged should get now, whether it is committed
+	/* The last entry that storaged should get now, whether it is committed
 	 * or not. A read by lease must know what the uncommitted entries may
-	 * change. The value is never below commit_index.
-	 */
+	 * change. The value is never below commit_index. */
 	uint64_t early_index;
 	/* The entry that a damaged log must reach again; index 0 if no damage
 	 * is being repaired. */
@@ -1327,30 +1220,22 @@ struct raft_view {
 	 * stamped it; 0 if the log is empty. If it equals `term`, the raw clock
 	 * of `leader` defines cluster time. */
 	uint64_t epoch;
-	/*
-	 * On the leader: the raw time at which its clock began to define
-	 * cluster time.
-	 */
+	/* On the leader: the raw time at which its clock began to define
+	 * cluster time. */
 	int64_t epoch_raw_ns;
 	/* On the leader: the cluster time at the raw time epoch_raw_ns. */
 	int64_t epoch_ts_ns;
-	/*
-	 * If all nodes were down, the next leader estimates the time that has
+	/* If all nodes were down, the next leader estimates the time that has
 	 * passed from the voters' wall clocks (I4). On that leader, this is the
-	 * amount that it added to cluster time.
-	 */
+	 * amount that it added to cluster time. */
 	int64_t epoch_guessed_ns;
-	/*
-	 * On a new leader: true while clients must not see the time of its
+	/* On a new leader: true while clients must not see the time of its
 	 * clock. First a quorum must know bounds for that time, so that the
-	 * next leader can continue from a later time (I14).
-	 */
+	 * next leader can continue from a later time (I14). */
 	bool epoch_hidden;
-	/*
-	 * The term of the last leader for whose clock this node has a lower and
+	/* The term of the last leader for whose clock this node has a lower and
 	 * an upper bound; 0 if there is none. The core keeps such bounds even
-	 * without timesyncd.
-	 */
+	 * without timesyncd. */
 	uint64_t reckoned_epoch;
 	int64_t election_timeout_ns;
 	enum raft_timeout_from election_timeout_from;
@@ -1358,34 +1243,26 @@ struct raft_view {
 	 * not known. */
 	int64_t rtt_quorum_ns;
 	enum raft_rtt_from rtt_quorum_from; /* the source of rtt_quorum_ns */
-	/*
-	 * The longest gap between two messages of a leader that is normal here
-	 * (detector.h); 0 if it is not known yet.
-	 */
+	/* The longest gap between two messages of a leader that is normal here
+	 * (detector.h); 0 if it is not known yet. */
 	int64_t leader_silence_ns;
 	/* The longest silence of the present leader; 0 if there was none
 	 * yet. */
 	int64_t leader_silence_max_ns;
-	/*
-	 * Followers normally stand for election one after another, at moments
+	/* Followers normally stand for election one after another, at moments
 	 * set by cluster time (slots.c). This says why this node uses a random
-	 * wait instead; "" if it does not.
-	 */
+	 * wait instead; "" if it does not. */
 	const char *slots_why;
 	int64_t heartbeat_ns;
 	enum raft_heartbeat_from heartbeat_from;
 	uint32_t heartbeat_node;
 	/* The next heartbeat may come this much later than usual (idle.h). */
 	int64_t rest_ns;
-	/*
-	 * True if this node lets the cluster rest, because none of its clients
-	 * has recently needed the log (idle.h).
-	 */
+	/* True if this node lets the cluster rest, because none of its clients
+	 * has recently needed the log (idle.h). */
 	bool idle;
-	/*
-	 * True if a client has recently needed the log. Unlike `idle`, this
-	 * field is also valid if heartbeat_idle_ns is 0.
-	 */
+	/* True if a client has recently needed the log. Unlike `idle`, this
+	 * field is also valid if heartbeat_idle_ns is 0. */
 	bool has_clients;
 	/* The usual time until an entry is durable here; 0 if it is not
 	 * known. */
@@ -1400,11 +1277,9 @@ struct raft_view {
 	struct raft_handed_over handed_over;
 	enum raft_standing standing;
 	uint64_t membership_index;
-	/*
-	 * The members in their order, and then the removed nodes that are still
+	/* The members in their order, and then the removed nodes that are still
 	 * being told of their removal. The host keeps its link to a node while
-	 * it is listed here. Only the leader knows all of these fields.
-	 */
+	 * it is listed here. Only the leader knows all of these fields. */
 	struct raft_peer_view {
 		uint32_t id;
 		bool member;
@@ -1451,11 +1326,9 @@ struct raft_view {
 		uint64_t reader_leases;	  /* reader leases granted (L1) */
 		/* Commits that waited for the holder of a reader lease (L2). */
 		uint64_t commits_waited_reader;
-		/*
-		 * The number of terms in which this node could commit without
+		/* The number of terms in which this node could commit without
 		 * waiting for the old leader's lease. The old leader had given
-		 * that lease up, or had died (I10, I11).
-		 */
+		 * that lease up, or had died (I10, I11). */
 		uint64_t leases_given_up;
 		/* hand-overs that this node decided on by itself */
 		uint64_t handed_over;

@@ -23,20 +23,16 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/*
- * A follower with a reader lease can delay commits. It gets no new lease for
+/* A follower with a reader lease can delay commits. It gets no new lease for
  * READERS_KEEP_UP_NS in two cases: it has delayed a commit for READERS_LATE_NS,
  * or it was silent for READERS_SILENCE_FACTOR election timeouts. The factor
- * allows for an idle follower, which answers only every third heartbeat.
- */
+ * allows for an idle follower, which answers only every third heartbeat. */
 #define READERS_LATE_NS	       (10 * NS_PER_MS)
 #define READERS_SILENCE_FACTOR 3
 #define READERS_KEEP_UP_NS     NS_PER_SEC
-/*
- * These replace READERS_LATE_NS and READERS_KEEP_UP_NS for a follower with bad
+/* These replace READERS_LATE_NS and READERS_KEEP_UP_NS for a follower with bad
  * network links. They are stricter, because such a follower would soon delay
- * commits again.
- */
+ * commits again. */
 #define READERS_BAD_LATE_NS    NS_PER_MS
 #define READERS_BAD_KEEP_UP_NS (30 * NS_PER_SEC)
 
@@ -137,12 +133,10 @@ void readers_tell(struct raft *raft, struct raft_message *reply)
 	raft->reader.told_index = raft->verified_index;
 }
 
-/*
- * Returns true if this follower should tell the leader now which entries it has
+/* Returns true if this follower should tell the leader now which entries it has
  * received. Such a report costs an extra message. So none is sent while the
  * disk is still writing the entries that were last reported. The answer that
- * follows that write will report the new entries too.
- */
+ * follows that write will report the new entries too. */
 bool readers_owes_receipt(const struct raft *raft)
 {
 	return raft->verified_index > raft->reader.told_index &&

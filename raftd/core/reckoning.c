@@ -51,12 +51,10 @@ static bool is_better(const struct raft_reckoning *a,
 	return a->time.high_ns <= b->time.high_ns;
 }
 
-/*
- * Returns true if `other` lies wholly after the interval `best`, and should
+/* Returns true if `other` lies wholly after the interval `best`, and should
  * replace it. The later time normally wins: a machine that was paused has too
  * early a time, and does not know it. The exception is that `best` is sure and
- * `other` is not.
- */
+ * `other` is not. */
 static bool overrules(const struct raft_reckoning *other,
 		      const struct raft_reckoning *best)
 {
@@ -78,24 +76,20 @@ struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 		return best;
 	if (overrules(&other, &best) && reckoning_is_bounded(&best) &&
 	    !reckoning_is_bounded(&other)) {
-		/*
-		 * `other` is only a lower bound for the time, but it lies above
+		/* `other` is only a lower bound for the time, but it lies above
 		 * the whole interval `best`. So it serves as an upper bound for
 		 * the time that `best` describes. Take the time of `other`, and
-		 * mark the result as doubted.
-		 */
+		 * mark the result as doubted. */
 		best.time = other.time;
 		best.carried = false;
 		reckoning_doubt(&best);
 		return best;
 	}
 	if (overrules(&other, &best)) {
-		/*
-		 * `other` has the later time, but may have an older epoch
+		/* `other` has the later time, but may have an older epoch
 		 * (leader's term). Give it the newer epoch. That is safe,
 		 * because each leader's clock starts above the times of earlier
-		 * leaders.
-		 */
+		 * leaders. */
 		if (other.epoch < best.epoch) {
 			other.epoch = best.epoch;
 			other.carried = false;

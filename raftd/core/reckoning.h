@@ -22,8 +22,7 @@ struct reckoning_rates {
 	int64_t loss_ppb, gain_ppb;
 };
 
-/*
- * Returns the reckoning (an interval for cluster time) advanced to a later
+/* Returns the reckoning (an interval for cluster time) advanced to a later
  * instant, steady_ns.
  *
  * The interval widens by `rates`, but only for config->holdover_ns; after that
@@ -41,12 +40,10 @@ struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
  * have missed some time, or jumped. */
 void reckoning_doubt(struct raft_reckoning *reckoning);
 
-/*
- * Returns the better of two intervals for cluster time at the same instant. The
+/* Returns the better of two intervals for cluster time at the same instant. The
  * criteria are, in this order: having an upper bound, the later epoch, more
  * trust, and the smaller upper bound. If the intervals do not overlap, the
- * later one wins, unless the earlier one is more trustworthy.
- */
+ * later one wins, unless the earlier one is more trustworthy. */
 struct raft_reckoning reckoning_merge(struct raft_reckoning a,
 				      struct raft_reckoning b);
 

@@ -8,8 +8,7 @@
 #include "common/oscillator.h"
 #include "common/units.h"
 
-/*
- * The longest lease that followers' answers may renew, without a log entry.
+/* The longest lease that followers' answers may renew, without a log entry.
  * Such an answer is a promise that the next leader will wait for the lease. A
  * longer lease is renewed by log entries, which takes less than one entry a
  * second.
@@ -34,13 +33,11 @@ void renewal_start_leading(struct raft *raft)
 
 bool renewal_is_possible(const struct raft *raft)
 {
-	/*
-	 * A voter of an older release does not know that followers' answers
+	/* A voter of an older release does not know that followers' answers
 	 * (promises) can renew the lease. If it became leader, it would not
 	 * wait for such a lease. The other nodes would have to refuse it their
 	 * votes until the lease is over (G10). So with such a voter, promises
-	 * are not used.
-	 */
+	 * are not used. */
 	for (uint32_t i = 0; i < raft->members.count; i++)
 		if (members_votes(&raft->members, i) &&
 		    raft->peers[i].progress.cannot_promise)
@@ -96,8 +93,7 @@ void renewal_hear_follower(struct raft *raft, struct progress *progress,
 {
 	const int64_t end_ns = reply->append_reply.renewal_ns;
 
-	/*
-	 * The flag `promises` tells whether the follower's release can renew
+	/* The flag `promises` tells whether the follower's release can renew
 	 * leases. The flag is valid only in an ordinary answer, which always
 	 * has `reads` set. An answer to a snapshot's header has neither flag.
 	 */
@@ -106,12 +102,10 @@ void renewal_hear_follower(struct raft *raft, struct progress *progress,
 	if (end_ns <= progress->renewal_raw_ns ||
 	    end_ns > raft->renewal.asked_raw_ns)
 		return;
-	/*
-	 * A follower's answer renews the lease only once the follower has
+	/* A follower's answer renews the lease only once the follower has
 	 * stored the entry that sets the lease duration. The follower needs
 	 * that duration: for so long, it must refuse its vote to a candidate of
-	 * an older release (G10).
-	 */
+	 * an older release (G10). */
 	if (progress->match_index < raft->window.lease.index)
 		return;
 	progress->renewal_raw_ns = end_ns;

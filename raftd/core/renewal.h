@@ -17,24 +17,18 @@
 struct progress;
 
 struct renewal {
-	/*
-	 * A promise is a follower's answer that renews the leader's lease. This
+	/* A promise is a follower's answer that renews the leader's lease. This
 	 * is the latest raw time at which this node, or a node that voted for
-	 * it, may have given a promise.
-	 */
+	 * it, may have given a promise. */
 	int64_t promised_raw_ns;
-	/*
-	 * On a follower: the end of the lease, from the leader's last renewal.
+	/* On a follower: the end of the lease, from the leader's last renewal.
 	 */
 	int64_t echo_ns;
-	/*
-	 * On the leader: the end of the lease, from its last renewal request.
+	/* On the leader: the end of the lease, from its last renewal request.
 	 */
 	int64_t asked_raw_ns;
-	/*
-	 * On the leader: the latest end of the lease that a quorum has
-	 * confirmed in its answers.
-	 */
+	/* On the leader: the latest end of the lease that a quorum has
+	 * confirmed in its answers. */
 	int64_t until_raw_ns;
 };
 
@@ -48,11 +42,9 @@ void renewal_tell_follower(const struct raft *raft,
 			   struct raft_message *append);
 void renewal_hear_follower(struct raft *raft, struct progress *progress,
 			   const struct raft_message *reply);
-/*
- * Returns the raw time at which a leader's lease of duration_ns is surely over.
+/* Returns the raw time at which a leader's lease of duration_ns is surely over.
  * It assumes that the lease was last renewed at promised_raw_ns, the latest
- * known time at which a follower answered a renewal.
- */
+ * known time at which a follower answered a renewal. */
 int64_t renewal_over_from(const struct raft *raft, int64_t duration_ns);
 
 /* A follower calls this for each append. Returns true if the append asks to
@@ -64,12 +56,10 @@ bool renewal_hear_leader(struct raft *raft, const struct raft_message *append);
  * (G9). */
 void renewal_assume_promise(struct raft *raft);
 
-/*
- * Voters may have renewed the old leader's lease by their answers. These three
+/* Voters may have renewed the old leader's lease by their answers. These three
  * functions make a new leader wait until that lease is over. A candidate of an
  * older release would not wait. So renewal_allows_vote() returns false for such
- * a candidate while the lease may still last.
- */
+ * a candidate while the lease may still last. */
 bool renewal_allows_vote(const struct raft *raft,
 			 const struct raft_message *vote);
 void renewal_tell_candidate(const struct raft *raft,

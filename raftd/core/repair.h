@@ -29,18 +29,15 @@ void repair_start(struct raft *raft, const struct raft_floor *floor);
 
 bool repair_is_active(const struct raft *raft);
 
-/*
- * Returns true if this node has lost no entries, or if a candidate whose log
+/* Returns true if this node has lost no entries, or if a candidate whose log
  * ends at this entry is at least as up to date as our log was before the loss.
  */
 bool repair_allows_vote(const struct raft *raft, uint64_t last_index,
 			uint64_t last_term);
 
-/*
- * Call it after every event. After the disk has lost entries, it ends the
+/* Call it after every event. After the disk has lost entries, it ends the
  * repair once the durable log again reaches the entry that was its last before
- * the loss.
- */
+ * the loss. */
 void repair_advance(struct raft *raft);
 
 /* While lost entries are still missing, adds to an answer how much of the log

@@ -72,11 +72,9 @@ static bool lease_died(const struct raft *raft, uint64_t term)
 	return false;
 }
 
-/*
- * Returns true if no voter of this membership can still answer reads by a lease
+/* Returns true if no voter of this membership can still answer reads by a lease
  * that the leader of granted_term gave it. That leader itself need not be
- * checked, because it grants such leases only to followers.
- */
+ * checked, because it grants such leases only to followers. */
 static bool have_dropped(struct raft *raft,
 			 const struct raft_membership *membership,
 			 uint64_t granted_term)
@@ -112,8 +110,7 @@ static bool readers_are_gone(struct raft *raft, uint64_t granted_term)
 		have_dropped(raft, &before, granted_term));
 }
 
-/*
- * Returns true if no node can read by an earlier leader's lease any more, so
+/* Returns true if no node can read by an earlier leader's lease any more, so
  * that our first commit need not wait. The old leader, which made the entry at
  * `last`, must have died or given up its lease. It had committed an entry of
  * its own, so its predecessors' leases were over by then (G2).
@@ -195,11 +192,9 @@ void replicate_advance_commit(struct raft *raft)
 	uint64_t reached = readers_received(
 		raft, members_reached(&raft->members, match));
 
-	/*
-	 * Nothing can be committed now, so cancel the timer for the end of an
+	/* Nothing can be committed now, so cancel the timer for the end of an
 	 * old leader's lease. That timer may be running if a follower has since
-	 * lost entries (repair.c), or the members have changed.
-	 */
+	 * lost entries (repair.c), or the members have changed. */
 	if (reached <= raft->commit_index ||
 	    log_term_at(&raft->log, reached) != raft->term) {
 		raft->c1_deadline_raw_ns = RAFT_NEVER;
@@ -317,12 +312,10 @@ static void flush_snapshot(struct raft *raft, uint32_t to, struct progress *p)
 {
 	if (raft->now.raw_ns >= p->snapshot_again_raw_ns) {
 		snapshot_send(raft, to, p);
-		/*
-		 * The core sends only the snapshot's header, and the I/O code
+		/* The core sends only the snapshot's header, and the I/O code
 		 * may then stream an older snapshot. So also send an append
 		 * without entries. If the peer refuses that append, its answer
-		 * tells how far its log reaches.
-		 */
+		 * tells how far its log reaches. */
 		if (raft->config.recalls)
 			send_append(raft, to, p, raft->log.base.index, 0);
 	}
@@ -377,8 +370,7 @@ static bool takes_recalled(const struct progress *p)
 	       p->match_index >= MIN(p->lagging.sent_after, p->next_index - 1);
 }
 
-/*
- * Serves a follower whose next entry has left our memory, and is only on our
+/* Serves a follower whose next entry has left our memory, and is only on our
  * disk.
  *
  * A heartbeat to this follower names the entry before next_index as its
@@ -402,10 +394,8 @@ static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
 	}
 }
 
-/*
- * Sends as many of the `left` entries as fit into one message, at least one.
- * Returns how many were sent.
- */
+/* Sends as many of the `left` entries as fit into one message, at least one.
+ * Returns how many were sent. */
 static uint32_t send_recalled(struct raft *raft, uint32_t to,
 			      struct progress *p,
 			      const struct raft_entry *entries, uint32_t left)

@@ -6,8 +6,7 @@
 
 bool raft_may_rescue(const struct raft *raft)
 {
-	/*
-	 * In a rescue, this node continues as the only member. Normally no
+	/* In a rescue, this node continues as the only member. Normally no
 	 * second rescue may begin during the first. The exception is a log that
 	 * was damaged meanwhile. No peer is left to repair that log, so a
 	 * second rescue must accept the loss.

@@ -21,8 +21,7 @@
 /* Handles RAFT_EV_RESCUE. */
 void rescue_start(struct raft *raft);
 
-/*
- * Call it while this node leads and its newest membership is committed. Appends
+/* Call it while this node leads and its newest membership is committed. Appends
  * the membership with this node alone; once that is committed, ends the rescue.
  */
 void rescue_advance(struct raft *raft);

@@ -100,10 +100,8 @@ static int64_t to_peer_ns(const struct raft *raft, const struct peer *peer)
 
 int64_t rtt_over_quorum_ns(const struct raft *raft)
 {
-	/*
-	 * members_reached() treats higher values as better. So this array has a
-	 * higher value for a shorter round trip.
-	 */
+	/* members_reached() treats higher values as better. So this array has a
+	 * higher value for a shorter round trip. */
 	uint64_t speed[RAFT_NODES_MAX];
 
 	for (uint32_t i = 0; i < raft->members.count; i++) {

@@ -22,11 +22,9 @@
 
 /* ---- the lease setting in the log ---- */
 
-/*
- * Returns the lease duration and the records of leadership changes (hand-overs)
+/* Returns the lease duration and the records of leadership changes (hand-overs)
  * that are in force at the log entry `index`. The index must not be below the
- * snapshot's index.
- */
+ * snapshot's index. */
 static struct raft_window look_up(const struct raft *raft, uint64_t index)
 {
 	struct raft_window window = raft->window_base;
@@ -136,11 +134,9 @@ bool setting_makes_sense(const struct raft_entry *entry)
 
 /* ---- when leases are over ---- */
 
-/*
- * Returns the stamp and the time of receipt of the entry at `index`, for
+/* Returns the stamp and the time of receipt of the entry at `index`, for
  * judging its age. If the entry is no longer in memory, the time of receipt is
- * that of the last entry that was dropped from memory.
- */
+ * that of the last entry that was dropped from memory. */
 static struct lease_entry entry_at(const struct raft *raft, uint64_t index,
 				   struct raft_stamp stamp)
 {

@@ -21,12 +21,10 @@
 
 #include "common/check.h"
 
-/*
- * Returns the width of a slot, the span of time in which only one follower
+/* Returns the width of a slot, the span of time in which only one follower
  * stands for election. If the clock's error interval alone is wider than
  * timeout_ns, slots are useless. The width of that interval is then returned as
- * it is.
- */
+ * it is. */
 static uint64_t slots_width_ns(const struct raft *raft, int64_t timeout_ns)
 {
 	const struct interval *time = &raft->now.cluster;

@@ -1,5 +1,4 @@
-/*
- * Leadership transfer (thesis 3.10). The leader brings the successor's log up
+/* Leadership transfer (thesis 3.10). The leader brings the successor's log up
  * to date, and then tells the successor to begin an election at once.
  *
  * Meanwhile the leader appends no new commands and answers no read by its
@@ -15,11 +14,9 @@
 
 #define TRANSFER_TIMEOUTS 4
 
-/*
- * Gives up this leader's lease, by appending a RELINQUISH entry. Does nothing
+/* Gives up this leader's lease, by appending a RELINQUISH entry. Does nothing
  * until an entry of our term is committed. Before that, an earlier leader's
- * lease may still be running, and we cannot give up that lease.
- */
+ * lease may still be running, and we cannot give up that lease. */
 static void transfer_relinquish(struct raft *raft)
 {
 	if ((raft->window.lease.duration_ns == 0 &&

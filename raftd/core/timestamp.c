@@ -1,8 +1,6 @@
-/*
- * Starts the time scale (timeline) of a new leader, and makes the timestamps of
+/* Starts the time scale (timeline) of a new leader, and makes the timestamps of
  * its log entries. Also encodes the hand-over record, which converts times
- * between the time scales of two leaders.
- */
+ * between the time scales of two leaders. */
 #include "raftd/core/timestamp.h"
 
 #include "common/bytes.h"

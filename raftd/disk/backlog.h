@@ -31,33 +31,26 @@ struct backlog_claim {
 	uint64_t free_bytes; /* space that must stay free on the file system */
 };
 
-/*
- * Says which old segments of the log to keep. A segment is kept as long as some
+/* Says which old segments of the log to keep. A segment is kept as long as some
  * member still needs it. That member may be absent, or it may be catching up.
  */
 struct backlog_policy {
 	struct backlog_claim absent;
 	struct backlog_claim catching_up;
-	/*
-	 * A limit for the total size of all segment files. Within this limit,
+	/* A limit for the total size of all segment files. Within this limit,
 	 * segments that no member needs are kept for reuse, as long as the file
-	 * system has absent.free_bytes free. Three files are always kept.
-	 */
+	 * system has absent.free_bytes free. Three files are always kept. */
 	uint64_t pool_bytes;
-	/*
-	 * The default value of the option storage.reserve; UINT64_MAX if the
+	/* The default value of the option storage.reserve; UINT64_MAX if the
 	 * user has set that option. This amount is a part of absent.free_bytes
 	 * and of catching_up.free_bytes. On a copy-on-write file system, the
-	 * backlog uses a larger amount in its place (common/os/cow.h).
-	 */
+	 * backlog uses a larger amount in its place (common/os/cow.h). */
 	uint64_t default_reserve_bytes;
 };
 
-/*
- * A segment file, and the range of log entries to read from it. Other segments
+/* A segment file, and the range of log entries to read from it. Other segments
  * may hold older entries with the same indexes, which a truncation has made
- * invalid.
- */
+ * invalid. */
 struct backlog_place {
 	struct wal_extent extent;
 	uint64_t index;
@@ -69,10 +62,8 @@ struct backlog_place {
  * again each second, and when a segment leaves the log. */
 typedef void backlog_spare_made(void *ctx, int fd, enum rfs_err err);
 
-/*
- * Creates the backlog, which keeps old segments of the log. `wal` is borrowed
- * for the call. No segment is removed before backlog_set_policy() is called.
- */
+/* Creates the backlog, which keeps old segments of the log. `wal` is borrowed
+ * for the call. No segment is removed before backlog_set_policy() is called. */
 struct backlog *backlog_new(struct ev_loop *ev, struct work_pool *worker,
 			    const struct wal *wal, backlog_spare_made *made,
 			    void *ctx);

@@ -65,10 +65,8 @@ void disk_truncate(struct disk *disk, uint64_t from_index);
 void disk_reset(struct disk *disk, const struct raft_snapshot_meta *meta);
 void disk_append(struct disk *disk, const struct raft_entry *entries,
 		 uint32_t count);
-/*
- * Allows the log entries up to `index` to be deleted from the disk. The
- * deletion does not wait until the queued records are written.
- */
+/* Allows the log entries up to `index` to be deleted from the disk. The
+ * deletion does not wait until the queued records are written. */
 void disk_compact(struct disk *disk, uint64_t index);
 
 struct backlog *disk_backlog(struct disk *disk);

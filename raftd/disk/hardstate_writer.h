@@ -1,7 +1,5 @@
-/*
- * Writes term and vote to the disk without blocking the event loop. A dedicated
- * thread does that, so a vote waits neither for the log nor for snapshots.
- */
+/* Writes term and vote to the disk without blocking the event loop. A dedicated
+ * thread does that, so a vote waits neither for the log nor for snapshots. */
 #ifndef RAFTFS_RAFTD_DISK_HARDSTATE_WRITER_H
 #define RAFTFS_RAFTD_DISK_HARDSTATE_WRITER_H
 

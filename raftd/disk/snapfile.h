@@ -22,11 +22,9 @@ struct snapfile_meta {
 	struct raft_snapshot_meta at;
 	uint64_t bytes;
 	uint8_t sha256[SNAPFILE_HASH_BYTES];
-	/*
-	 * The cluster's members as of the snapshot, encoded by
+	/* The cluster's members as of the snapshot, encoded by
 	 * raft_membership_encode(). The length is 0 on a node that had no
-	 * membership yet.
-	 */
+	 * membership yet. */
 	uint32_t membership_bytes;
 	uint8_t membership[RAFT_MEMBERSHIP_BYTES_MAX];
 	struct raft_window window; /* the lease setting at that index */
@@ -57,10 +55,8 @@ RFS_MUST_USE enum rfs_err snapfile_load_meta(const char *path,
  * other. It may run at the same time as snapfile_save_meta(). Errors are those
  * of snapfile_load_meta(). */
 RFS_MUST_USE enum rfs_err snapfile_scrub_meta(const char *path, bool *was_bad);
-/*
- * Durably removes the note that describes the newest snapshot. Returns 0, or -1
- * with errno.
- */
+/* Durably removes the note that describes the newest snapshot. Returns 0, or -1
+ * with errno. */
 RFS_MUST_USE int snapfile_remove_meta(const char *path);
 
 /* Computes the length and the hash of a whole file, without moving its offset.

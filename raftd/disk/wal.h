@@ -37,10 +37,8 @@
 
 struct wal;
 
-/*
- * The content of the log: entries in order and without gap. The caller of
- * wal_open() owns it; the entries' data lives in `buffers`.
- */
+/* The content of the log: entries in order and without gap. The caller of
+ * wal_open() owns it; the entries' data lives in `buffers`. */
 struct wal_log {
 	uint64_t log_id;
 	/* The snapshot that last replaced all entries of the log; index 0 if
@@ -70,10 +68,8 @@ struct wal_known {
 	/* The last entry that a durable snapshot covers. Damage to entries up
 	 * to there loses nothing. */
 	struct raft_snapshot_meta covered;
-	/*
-	 * If earlier damage has destroyed entries that are not all back yet:
-	 * the last entry that was durable before that damage.
-	 */
+	/* If earlier damage has destroyed entries that are not all back yet:
+	 * the last entry that was durable before that damage. */
 	struct raft_floor floor;
 };
 
@@ -125,10 +121,8 @@ RFS_MUST_USE enum rfs_err wal_create_spare(const char *dir,
 void wal_give_spare(struct wal *wal, int fd);
 bool wal_has_spare(const struct wal *wal);
 
-/*
- * Returns how many more bytes of records the log can take before it needs
- * another segment file from wal_give_spare().
- */
+/* Returns how many more bytes of records the log can take before it needs
+ * another segment file from wal_give_spare(). */
 uint64_t wal_room_bytes(const struct wal *wal);
 
 /* Updates the mark, which records how far the active segment is synced. Call it
@@ -154,10 +148,8 @@ RFS_MUST_USE enum rfs_err wal_wrap(struct wal *wal, uint64_t compact_to);
 /* Syncs of the log so far. */
 uint64_t wal_syncs(const struct wal *wal);
 
-/*
- * Returns the total size of the log's segments. The file that is prepared for
- * the next segment does not count.
- */
+/* Returns the total size of the log's segments. The file that is prepared for
+ * the next segment does not count. */
 uint64_t wal_bytes(const struct wal *wal);
 
 #endif

@@ -48,20 +48,16 @@ struct wal_header {
 	uint64_t prev_end;
 	uint32_t prev_sum;   /* the running checksum at that offset */
 	uint64_t last_index; /* the log's last index when this segment began */
-	/*
-	 * Of all entries written before this segment began, the one with the
-	 * highest term and index.
-	 */
+	/* Of all entries written before this segment began, the one with the
+	 * highest term and index. */
 	struct raft_floor latest;
 };
 
 struct wal_mark_image {
 	uint64_t count;
 	uint64_t durable; /* the offset up to which the segment is synced */
-	/*
-	 * Of all entries written before the offset `durable`, the one with the
-	 * highest term and index.
-	 */
+	/* Of all entries written before the offset `durable`, the one with the
+	 * highest term and index. */
 	struct raft_floor latest;
 };
 
@@ -109,11 +105,9 @@ RFS_MUST_USE enum rfs_err wal_mark_decode(const uint8_t image[WAL_MARK_BYTES],
 					  uint64_t log_id, uint64_t seq,
 					  unsigned int slot,
 					  struct wal_mark_image *mark);
-/*
- * A mark records how far a segment is synced. A segment has two slots for
+/* A mark records how far a segment is synced. A segment has two slots for
  * marks. Returns the slot, 1 or 2, for the mark with the number `count`. The
- * slot is also the mark's offset in pages.
- */
+ * slot is also the mark's offset in pages. */
 unsigned int wal_mark_slot(uint64_t count);
 
 /* Bytes a record with that body takes. */

@@ -46,11 +46,9 @@ RFS_MUST_USE enum rfs_err wal_load(struct wal_reading *reading);
 /* The place of a record in a segment. */
 struct wal_place wal_survey_place(const struct wal_reading *reading,
 				  size_t segment, uint64_t offset);
-/*
- * Returns true if the bad record at reading->end, in the last segment, was once
+/* Returns true if the bad record at reading->end, in the last segment, was once
  * durable. The only proof is a good record from a later write, because that
- * write began after the bad record was synced.
- */
+ * write began after the bad record was synced. */
 bool wal_survey_was_durable(const struct wal_reading *reading);
 /* Returns the offset up to which a torn write may have left bytes after
  * reading->end. Returns 0 if all that follows is old content, from before the
@@ -61,20 +59,16 @@ uint64_t wal_survey_torn_end(const struct wal_reading *reading);
  * if the only mark is bad, and CORRUPT if both are. */
 RFS_MUST_USE enum rfs_err wal_survey_mark(const struct wal_reading *reading,
 					  struct wal_mark_image *mark);
-/*
- * Finds the floor: the latest entry that was ever durable. It examines all that
+/* Finds the floor: the latest entry that was ever durable. It examines all that
  * is still readable after the damage at reading->end. Returns CORRUPT if the
- * floor cannot be known.
- */
+ * floor cannot be known. */
 RFS_MUST_USE enum rfs_err wal_survey_floor(const struct wal_reading *reading,
 					   struct raft_floor *floor);
-/*
- * The log is damaged at reading->end. This function looks for a later place
+/* The log is damaged at reading->end. This function looks for a later place
  * from which reading can continue, and stores it in *at. A snapshot must cover
  * every entry before that place, so that the damage loses nothing. *last_index
  * gets the index of the last entry before that place. Returns false if there is
- * no such place.
- */
+ * no such place. */
 bool wal_survey_resume(const struct wal_reading *reading, struct wal_end *at,
 		       uint64_t *last_index);
 

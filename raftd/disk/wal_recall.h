@@ -37,10 +37,8 @@ uint32_t wal_recall_entries(struct wal_recall *recall,
 			    const struct backlog_place *place,
 			    const struct raft_entry **entries);
 
-/*
- * Call it after a read at `place` has failed. Returns the index of the next
- * entry that may be readable.
- */
+/* Call it after a read at `place` has failed. Returns the index of the next
+ * entry that may be readable. */
 uint64_t wal_recall_next_readable(const struct wal_recall *recall,
 				  const struct backlog_place *place);
 

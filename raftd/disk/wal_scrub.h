@@ -19,10 +19,8 @@
 
 /* How far a scrub of one segment has come. It starts as all zero. */
 struct wal_cursor {
-	/*
-	 * Offset of the next record to check; 0 if the segment's header and its
-	 * sync marks must be checked first.
-	 */
+	/* Offset of the next record to check; 0 if the segment's header and its
+	 * sync marks must be checked first. */
 	uint64_t offset;
 	uint32_t sum;
 	uint64_t last_index; /* the log's last index at that offset */

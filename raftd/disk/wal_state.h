@@ -96,12 +96,10 @@ struct wal {
 void wal_span_follow(struct wal_span *span, enum wal_record_type type,
 		     uint64_t index);
 
-/*
- * Prepares a used segment for reuse. Erases its first records and its marks,
+/* Prepares a used segment for reuse. Erases its first records and its marks,
  * which say how far it was synced. Also erases the header if `header` is true.
  * Then syncs the file. The other records need no erasing, because they are
- * invalid under another segment number. Errors are IO and NOSPC.
- */
+ * invalid under another segment number. Errors are IO and NOSPC. */
 RFS_MUST_USE enum rfs_err wal_erase(int fd, bool header);
 
 /* Empties a file that wal_wrap() has renamed, and writes its new header. *sum

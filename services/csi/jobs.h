@@ -1,5 +1,4 @@
-/*
- * Runs the calls of the CSI driver as jobs on worker threads. Only the loop's
+/* Runs the calls of the CSI driver as jobs on worker threads. Only the loop's
  * thread calls these functions.
  *
  * A job that has begun runs to its end, also if its caller has given up. A

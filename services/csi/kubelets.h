@@ -1,5 +1,4 @@
-/*
- * Keeps a socket of the CSI driver in the plugin registry of each kubelet of
+/* Keeps a socket of the CSI driver in the plugin registry of each kubelet of
  * this host. A registry is a directory that the kubelet watches.
  *
  * A registry may appear, and be wiped, at any time. A socket that another
@@ -23,10 +22,8 @@ struct kubelet {
 	struct listener *listener;
 	struct stat socket; /* stat(2) of the listener's socket file */
 	bool has_other_driver;
-	/*
-	 * How many periodic checks of `dir` are still to be skipped after a
-	 * failure.
-	 */
+	/* How many periodic checks of `dir` are still to be skipped after a
+	 * failure. */
 	unsigned int pause_looks;
 };
 
@@ -47,10 +44,8 @@ struct kubelets {
 RFS_MUST_USE bool kubelets_name_sockets(struct kubelets *kubelets,
 					const char *driver);
 
-/*
- * Begins to keep the sockets in the kubelets' directories. Their connections go
- * to `callers`. A failure is logged, and the attempt is repeated later.
- */
+/* Begins to keep the sockets in the kubelets' directories. Their connections go
+ * to `callers`. A failure is logged, and the attempt is repeated later. */
 void kubelets_start(struct kubelets *kubelets, struct ev_loop *loop,
 		    struct callers *callers);
 

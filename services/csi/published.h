@@ -9,10 +9,8 @@
 
 #include "proto/csi.pb-c.h"
 
-/*
- * Saves the request in an extended attribute of the parent of its target path,
- * without its secrets. A failure is logged.
- */
+/* Saves the request in an extended attribute of the parent of its target path,
+ * without its secrets. A failure is logged. */
 void published_save(const Csi__Publish *request);
 
 /* Returns the saved request, or NULL if there is none. Free the request with

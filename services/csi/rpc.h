@@ -15,11 +15,9 @@
 /* The driver's settings. They do not change while the driver runs. */
 struct csi_driver {
 	const char *node_id;
-	/*
-	 * True if the driver gives this host a Kubernetes topology label. The
+	/* True if the driver gives this host a Kubernetes topology label. The
 	 * label marks a host that is a node of the raftfs cluster, so that the
-	 * helpers of the CSI controller can run there.
-	 */
+	 * helpers of the CSI controller can run there. */
 	bool labels_node;
 	struct volume_host host;
 	struct volume_pool *pool;
@@ -30,8 +28,7 @@ struct rpc {
 	void *request;		 /* the decoded message, of rpc_method.type */
 	ProtobufCMessage *reply; /* in an arena; NULL if the call is refused */
 	enum code code;
-	/*
-	 * A method may set this instead of answering the call. The call is then
+	/* A method may set this instead of answering the call. The call is then
 	 * queued again, and is continued by the method that `sequel` points to.
 	 */
 	const struct rpc_method *sequel;
@@ -43,19 +40,15 @@ static inline struct volume_pool *rpc_pool(const struct rpc *rpc)
 	return volume_pool_current(rpc->driver->pool);
 }
 
-/*
- * Classifies a method by the slowest thing that it waits for. Each class (lane)
+/* Classifies a method by the slowest thing that it waits for. Each class (lane)
  * has its own threads, so a pod can be removed while other calls wait for the
- * cluster.
- */
+ * cluster. */
 enum rpc_lane {
 	RPC_LANE_NONE,
 	RPC_LANE_MOUNT,
 	RPC_LANE_CLUSTER,
-	/*
-	 * For methods that wait for the cluster to take a snapshot. The
-	 * programs that use the volume may be frozen meanwhile.
-	 */
+	/* For methods that wait for the cluster to take a snapshot. The
+	 * programs that use the volume may be frozen meanwhile. */
 	RPC_LANE_CUT,
 	RPC_LANE_COPY,
 	RPC_LANES,
@@ -66,11 +59,9 @@ struct rpc_method {
 	void (*run)(struct rpc *rpc);
 	const ProtobufCMessageDescriptor *type;
 	enum rpc_lane lane;
-	/*
-	 * True if the method changes something. Such a call is logged. The
+	/* True if the method changes something. Such a call is logged. The
 	 * first field in `required` names the object that is changed. Changes
-	 * of the same object run in the order of their arrival.
-	 */
+	 * of the same object run in the order of their arrival. */
 	bool is_change;
 	/* run() is not called if one of these fields is missing or empty. */
 	const char *required[RPC_REQUIRED_MAX];
@@ -99,10 +90,8 @@ RFS_MUST_USE bool rpc_check(struct rpc *rpc, enum rfs_err err);
 /* Like rpc_check(), but sends an empty reply if `err` is OK. */
 void rpc_finish(struct rpc *rpc, enum rfs_err err);
 
-/*
- * Fills *condition, the volume's health as CSI reports it, from the volume's
- * usage.
- */
+/* Fills *condition, the volume's health as CSI reports it, from the volume's
+ * usage. */
 void rpc_judge_usage(const struct volume_usage *usage,
 		     Csi__Condition *condition);
 

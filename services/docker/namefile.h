@@ -22,18 +22,14 @@ enum namefile_change {
 	NAMEFILE_REMOVE_ONE, /* OK also if the name is missing */
 };
 
-/*
- * Adds `name` to the list in the file, or removes it. The change is durable
- * when the function returns. If the list becomes empty, the file is deleted.
- */
+/* Adds `name` to the list in the file, or removes it. The change is durable
+ * when the function returns. If the list becomes empty, the file is deleted. */
 RFS_MUST_USE enum rfs_err namefile_change(const char *path,
 					  enum namefile_change change,
 					  const char *name);
 
-/*
- * Adds those names of the JSON array `more` that the file does not have yet.
- * The file is written only once.
- */
+/* Adds those names of the JSON array `more` that the file does not have yet.
+ * The file is written only once. */
 RFS_MUST_USE enum rfs_err namefile_merge(const char *path, const json_t *more);
 
 #endif

@@ -16,11 +16,9 @@ struct plugin_config {
 	int64_t wait_ns;
 };
 
-/*
- * Starts the volume plugin. This works even if the cluster is down or not
+/* Starts the volume plugin. This works even if the cluster is down or not
  * configured yet. The plugin and its threads last until the process ends, and
- * the process may end at any time. Call it once, and block signals first.
- */
+ * the process may end at any time. Call it once, and block signals first. */
 RFS_MUST_USE enum rfs_err plugin_start(const struct plugin_config *config,
 				       struct plugin **plugin);
 

@@ -25,11 +25,9 @@ struct caller;
 /* The owner of the connections. */
 struct caller_host {
 	void *ctx;
-	/*
-	 * Called when the connection has ended. The struct caller is freed when
+	/* Called when the connection has ended. The struct caller is freed when
 	 * gone() returns. `why` is a static text for the log, or NULL after an
-	 * orderly end.
-	 */
+	 * orderly end. */
 	void (*gone)(void *ctx, struct caller *caller, const char *why);
 };
 
@@ -52,10 +50,8 @@ bool caller_is_known(const struct caller *caller);
 /* Returns the raw time at which the client last sent something. */
 int64_t caller_active_ns(const struct caller *caller);
 
-/*
- * The links by which the owner can keep this connection in a list
- * (common/list.h).
- */
+/* The links by which the owner can keep this connection in a list
+ * (common/list.h). */
 struct caller_link {
 	struct caller_link *prev, *next;
 	struct caller *caller;

@@ -30,11 +30,9 @@ void callers_free(struct callers *callers);
 /* Sets the TLS context for new connections, and takes a reference to it. */
 void callers_set_context(struct callers *callers, SSL_CTX *context);
 
-/*
- * Listens on this address instead of any earlier one. If that fails, it logs
+/* Listens on this address instead of any earlier one. If that fails, it logs
  * the error, returns IO and keeps the earlier listener. callers_set_context()
- * must have been called.
- */
+ * must have been called. */
 RFS_MUST_USE enum rfs_err callers_listen(struct callers *callers,
 					 const char *address, uint16_t port);
 
@@ -43,10 +41,8 @@ RFS_MUST_USE enum rfs_err callers_listen(struct callers *callers,
 RFS_MUST_USE enum rfs_err callers_listen_unix(struct callers *callers,
 					      const char *path);
 
-/*
- * Takes over an accepted connection. Use it as the callback of an additional
- * listening socket, with the struct callers as `ctx`.
- */
+/* Takes over an accepted connection. Use it as the callback of an additional
+ * listening socket, with the struct callers as `ctx`. */
 void callers_accept(void *ctx, int fd);
 
 /* Stops listening, and closes each connection when its calls have ended.

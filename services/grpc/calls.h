@@ -1,9 +1,7 @@
-/*
- * The sandboxes of the two processes of raftfs-grpc: the server, and the
+/* The sandboxes of the two processes of raftfs-grpc: the server, and the
  * keeper, which reads files for the server. Each function allows the files and
  * system calls that its process needs, and forbids all others
- * (common/os/confine.h).
- */
+ * (common/os/confine.h). */
 #ifndef RAFTFS_SERVICES_GRPC_CALLS_H
 #define RAFTFS_SERVICES_GRPC_CALLS_H
 

@@ -28,10 +28,8 @@ enum envelope_fault {
 	ENVELOPE_CUT,
 };
 
-/*
- * The envelope borrows the buffer `image`. The head and the message together
- * may have at most image_bytes.
- */
+/* The envelope borrows the buffer `image`. The head and the message together
+ * may have at most image_bytes. */
 void envelope_init(struct envelope *envelope, uint8_t *image,
 		   size_t image_bytes);
 

@@ -30,10 +30,8 @@ struct h2_call;
 
 struct h2_method {
 	const char *path; /* "/package.Service/Method" */
-	/*
-	 * Handles a request. It must answer the call, or defer the answer with
-	 * h2_call_park(). `request` is borrowed.
-	 */
+	/* Handles a request. It must answer the call, or defer the answer with
+	 * h2_call_park(). `request` is borrowed. */
 	void (*handle)(struct h2_call *call, void *ctx, const uint8_t *request,
 		       size_t bytes);
 };
@@ -45,11 +43,9 @@ struct h2_service {
 	void *ctx;
 	size_t request_bytes_max;
 	int64_t call_ns_max;
-	/*
-	 * If true, HTTP's rules for header fields are not checked. Older
+	/* If true, HTTP's rules for header fields are not checked. Older
 	 * kubelets send the socket's path as :authority, which those rules
-	 * forbid.
-	 */
+	 * forbid. */
 	bool is_lenient;
 };
 
@@ -59,20 +55,16 @@ struct h2_host {
 	/* Returns the round-trip time to the client; 0 if it is not
 	 * measured. */
 	int64_t (*rtt_ns)(void *ctx);
-	/*
-	 * Called when a deferred call was answered, so h2_send() has bytes to
-	 * send.
-	 */
+	/* Called when a deferred call was answered, so h2_send() has bytes to
+	 * send. */
 	void (*wants_send)(void *ctx);
 };
 
 /* Returns NULL if out of memory. Both arguments are borrowed until
  * h2_free(). */
 struct h2 *h2_new(const struct h2_service *service, const struct h2_host *host);
-/*
- * Frees the connection, and also the calls that still wait for an answer. `h2`
- * may be NULL.
- */
+/* Frees the connection, and also the calls that still wait for an answer. `h2`
+ * may be NULL. */
 void h2_free(struct h2 *h2);
 
 /* Takes bytes from the client. Returns CLOSED if the client broke the protocol.

@@ -24,12 +24,10 @@ struct inquiry *inquiry_new(struct ev_loop *loop, const char *run_dir,
 			    const char *socket);
 void inquiry_free(struct inquiry *inquiry); /* may be NULL */
 
-/*
- * Lets the gRPC call wait until the daemon has sent its status. resume() gets
+/* Lets the gRPC call wait until the daemon has sent its status. resume() gets
  * the status as `answer`: a borrowed DistributedFs__ControlReply, or NULL if
  * the daemon does not answer. resume() must answer the call. It is never called
- * from inside inquiry_ask().
- */
+ * from inside inquiry_ask(). */
 void inquiry_ask(struct inquiry *inquiry, struct h2_call *call,
 		 void (*resume)(struct h2_call *call, void *ctx,
 				const void *answer));

@@ -1,5 +1,4 @@
-/*
- * The keeper: a second process that reads and writes files for the gRPC server.
+/* The keeper: a second process that reads and writes files for the gRPC server.
  *
  * A reloaded configuration may name certificates anywhere, also beside the
  * node's secret key, and a sandbox cannot be widened later. So the server,
@@ -18,22 +17,16 @@
  * (logged). */
 RFS_MUST_USE enum rfs_err keeper_start(const struct config *config);
 
-/*
- * The next two functions block until the keeper process answers. Errors are
+/* The next two functions block until the keeper process answers. Errors are
  * logged. If the keeper is gone, the server exits, because no reload could work
- * any more.
- */
+ * any more. */
 
-/*
- * Has the keeper process read the server's configuration file again, with
- * config_load().
- */
+/* Has the keeper process read the server's configuration file again, with
+ * config_load(). */
 RFS_MUST_USE enum rfs_err keeper_load_config(struct config *config);
 
-/*
- * Has the keeper process read the certificates and key, and makes a TLS context
- * from them. Ownership and errors are those of credentials_load().
- */
+/* Has the keeper process read the certificates and key, and makes a TLS context
+ * from them. Ownership and errors are those of credentials_load(). */
 RFS_MUST_USE enum rfs_err keeper_load_credentials(const struct config *config,
 						  SSL_CTX **context);
 

@@ -1,5 +1,4 @@
-/*
- * The methods of the gRPC server.
+/* The methods of the gRPC server.
  *
  * The server reads only what any program of the host may read: the clock that
  * timesyncd publishes in a shared file, and the status from the daemons'
@@ -24,28 +23,22 @@ struct services {
 	uint64_t answered;
 };
 
-/*
- * Fails with NOMEM. If timesyncd's shared clock file does not exist yet, each
- * later gRPC call looks for it again.
- */
+/* Fails with NOMEM. If timesyncd's shared clock file does not exist yet, each
+ * later gRPC call looks for it again. */
 RFS_MUST_USE enum rfs_err services_init(struct services *services,
 					struct ev_loop *loop,
 					const struct config *config);
 void services_fini(struct services *services);
 
-/*
- * Fills *status with the present state of the clock. Returns false if no bound
+/* Fills *status with the present state of the clock. Returns false if no bound
  * on the clock's error is known. If timesyncd has not published a clock yet,
- * the quality is UNSYNCED.
- */
+ * the quality is UNSYNCED. */
 bool services_clock(struct services *services, struct rfsclock_status *status);
 
 /* ---- the methods; ctx is the struct services ---- */
 
-/*
- * distributed_fs.TimeSyncService: replies with the cluster's time, or refuses
- * with UNAVAILABLE and the reason.
- */
+/* distributed_fs.TimeSyncService: replies with the cluster's time, or refuses
+ * with UNAVAILABLE and the reason. */
 void gettime_handle(struct h2_call *call, void *ctx, const uint8_t *request,
 		    size_t bytes);
 

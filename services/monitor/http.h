@@ -1,5 +1,4 @@
-/*
- * A read-only HTTP server for a few documents. It runs libmicrohttpd in a libev
+/* A read-only HTTP server for a few documents. It runs libmicrohttpd in a libev
  * loop.
  *
  * A document is a fixed text, or a callback generates it from the program's
@@ -22,10 +21,8 @@
 /* The time limit for a request and its answer together, even if bytes keep
  * arriving slowly. */
 #define HTTP_DEADLINE_NS (10 * NS_PER_SEC)
-/*
- * While all connection slots are in use, the oldest connection is closed once
- * it is this old.
- */
+/* While all connection slots are in use, the oldest connection is closed once
+ * it is this old. */
 #define HTTP_CROWDED_NS NS_PER_SEC
 
 struct http_document {
@@ -39,11 +36,9 @@ struct http_document {
 struct http_content {
 	const struct http_document *documents;
 	size_t count;
-	/*
-	 * Called for each request for a generated document. Returns false if
+	/* Called for each request for a generated document. Returns false if
 	 * the data behind the documents is too old; the request then waits for
-	 * http_refreshed().
-	 */
+	 * http_refreshed(). */
 	bool (*prepare)(void);
 };
 
@@ -56,10 +51,8 @@ struct http *http_new(struct ev_loop *loop, const struct site *site,
 /* Closes all connections. `http` may be NULL. */
 void http_free(struct http *http);
 
-/*
- * Call it when the data behind the documents has changed. The waiting requests
- * are answered from the new data.
- */
+/* Call it when the data behind the documents has changed. The waiting requests
+ * are answered from the new data. */
 void http_refreshed(struct http *http);
 
 #endif

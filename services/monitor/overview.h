@@ -8,11 +8,9 @@
 #include "services/monitor/survey.h"
 #include "services/monitor/trend.h"
 
-/*
- * Prints the JSON for the status page to `out`. If `history` is NULL, the
+/* Prints the JSON for the status page to `out`. If `history` is NULL, the
  * history of faults is left out, and the browser goes on showing the history
- * that it received earlier.
- */
+ * that it received earlier. */
 void overview_print(const struct config *config, const struct survey *survey,
 		    const struct trend *trend,
 		    const struct fault_history *history, FILE *out);

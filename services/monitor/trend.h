@@ -1,7 +1,5 @@
-/*
- * Keeps recent values of each node, for the charts on the monitor's web page.
- * No I/O.
- */
+/* Keeps recent values of each node, for the charts on the monitor's web page.
+ * No I/O. */
 #ifndef RAFTFS_SERVICES_MONITOR_TREND_H
 #define RAFTFS_SERVICES_MONITOR_TREND_H
 
@@ -19,10 +17,8 @@ enum trend_kind {
 	/* the bound on the error of the node's clock, as the node reports it */
 	TREND_BOUND,
 	TREND_RTT, /* round trip of time packets from this node */
-	/*
-	 * This kind and the following ones come from counters of the node's
-	 * storaged.
-	 */
+	/* This kind and the following ones come from counters of the node's
+	 * storaged. */
 	TREND_READS,
 	TREND_WRITES,
 	TREND_READ_BYTES,
@@ -45,19 +41,15 @@ struct trend_node {
 	/* The value of trend.count when this node last had a data point. */
 	uint64_t seen;
 	int64_t values[TREND_POINTS][TREND_KINDS];
-	/*
-	 * The remaining fields are the values that the node's storaged reported
-	 * at the last data point.
-	 */
+	/* The remaining fields are the values that the node's storaged reported
+	 * at the last data point. */
 	/* identifies one run of storaged; 0 if storaged did not answer */
 	uint64_t instance;
 	struct latency reads, writes;
 };
 
-/*
- * A ring of the last TREND_POINTS data points; point i is at index i %
- * TREND_POINTS. A zeroed struct is empty.
- */
+/* A ring of the last TREND_POINTS data points; point i is at index i %
+ * TREND_POINTS. A zeroed struct is empty. */
 struct trend {
 	uint64_t count;
 	int64_t raw_ns[TREND_POINTS];

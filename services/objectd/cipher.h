@@ -25,10 +25,8 @@
 
 size_t cipher_stored_bytes(size_t plain_bytes);
 
-/*
- * Encrypts `plain`, the content of the object `name`, into `stored`. `stored`
- * must have room for cipher_stored_bytes(plain.bytes).
- */
+/* Encrypts `plain`, the content of the object `name`, into `stored`. `stored`
+ * must have room for cipher_stored_bytes(plain.bytes). */
 void cipher_seal(const uint8_t key[CIPHER_KEY_BYTES], const char *name,
 		 struct bytes plain, uint8_t *stored);
 

@@ -29,10 +29,8 @@ struct document {
 	char token[DOCUMENT_TEXT_BYTES];
 };
 
-/*
- * Parses the XML in `text` into *document. *document must be all zero, or hold
- * the result of an earlier call.
- */
+/* Parses the XML in `text` into *document. *document must be all zero, or hold
+ * the result of an earlier call. */
 void document_parse(struct document *document, struct bytes text);
 /* Frees what the document holds, and sets it to all zero. */
 void document_clear(struct document *document);

@@ -1,5 +1,4 @@
-/*
- * Runs HTTP transfers with libcurl on the libev loop, over connections that are
+/* Runs HTTP transfers with libcurl on the libev loop, over connections that are
  * kept alive.
  *
  * Host names are looked up by common/os/resolver.h. libcurl's own resolver
@@ -28,17 +27,13 @@ struct http_transfer {
 /* The client lasts as long as the process. */
 struct http *http_client_new(struct ev_loop *loop);
 
-/*
- * Makes later transfers trust only the CA certificates in `pem`, and open no CA
+/* Makes later transfers trust only the CA certificates in `pem`, and open no CA
  * file. Takes ownership of `pem`. If `pem` is NULL, the CA options of each
- * transfer's curl handle apply again.
- */
+ * transfer's curl handle apply again. */
 void http_trust(struct http *http, char *pem);
 
-/*
- * Starts a transfer. The URL must begin with "http://" or "https://", and must
- * not contain a user name.
- */
+/* Starts a transfer. The URL must begin with "http://" or "https://", and must
+ * not contain a user name. */
 void http_start(struct http *http, struct http_transfer *transfer,
 		const char *url);
 

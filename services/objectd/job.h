@@ -1,7 +1,5 @@
-/*
- * A job carries out one request of objects.proto. It makes the request to S3,
- * and does the hashing and the encryption on worker threads.
- */
+/* A job carries out one request of objects.proto. It makes the request to S3,
+ * and does the hashing and the encryption on worker threads. */
 #ifndef RAFTFS_SERVICES_OBJECTD_JOB_H
 #define RAFTFS_SERVICES_OBJECTD_JOB_H
 
@@ -19,15 +17,11 @@ struct job {
 	DistributedFs__ObjectReply reply;
 	void *block;
 
-	/*
-	 * The remaining fields are private, but the owner may read request.op,
-	 * request.name and is_trial.
-	 */
+	/* The remaining fields are private, but the owner may read request.op,
+	 * request.name and is_trial. */
 	struct s3_request request;
-	/*
-	 * True if the job tests access to the object store (trial.h), instead
-	 * of running `request`.
-	 */
+	/* True if the job tests access to the object store (trial.h), instead
+	 * of running `request`. */
 	bool is_trial;
 	struct trial *trial;
 	uint64_t offset;
@@ -41,11 +35,9 @@ struct job {
 	void (*done)(struct job *job);
 };
 
-/*
- * Creates a job for the request `asked`, and takes ownership of `fd`, which may
+/* Creates a job for the request `asked`, and takes ownership of `fd`, which may
  * be -1. If the request is not valid, job->reply has the error at once, and the
- * job must not be started.
- */
+ * job must not be started. */
 struct job *job_new(const DistributedFs__ObjectRequest *asked, int fd);
 
 /* Starts the job. When it has ended, done() is called once, from the loop. */

@@ -4,10 +4,8 @@
 
 #include "services/objectd/request.h"
 
-/*
- * An encrypted object is stored with this header, so that a reader without a
- * key can tell that the object is encrypted.
- */
+/* An encrypted object is stored with this header, so that a reader without a
+ * key can tell that the object is encrypted. */
 #define OUTCOME_CIPHER_HEADER "x-amz-meta-raftfs-cipher"
 
 enum outcome {
@@ -24,12 +22,10 @@ bool outcome_is_content(const struct s3_request *request);
  * object. */
 bool outcome_is_range(const struct s3_request *request);
 
-/*
- * Decides what to do after an HTTP transfer has ended with `result`, and sets
+/* Decides what to do after an HTTP transfer has ended with `result`, and sets
  * request->err and request->reason. It also sets s3->skew_ns if the object
  * store has refused this host's time. request->status and request->document
- * must be set, and the curl handle must still hold the answer's headers.
- */
+ * must be set, and the curl handle must still hold the answer's headers. */
 enum outcome outcome_judge(struct s3_request *request, CURLcode result);
 
 #endif

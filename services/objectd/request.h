@@ -7,10 +7,8 @@
 #include "services/objectd/secrets.h"
 
 #define S3_REASON_BYTES SECRETS_FAULT_BYTES
-/*
- * The value of the header x-amz-content-sha256. The body needs no SHA-256,
- * because the signed header Content-MD5 protects it.
- */
+/* The value of the header x-amz-content-sha256. The body needs no SHA-256,
+ * because the signed header Content-MD5 protects it. */
 #define S3_CONTENT_HASH "UNSIGNED-PAYLOAD"
 
 struct s3 {
@@ -19,41 +17,31 @@ struct s3 {
 	/* The next two fields may change between iterations of the loop. */
 	struct config_objects config;
 	struct secrets secrets;
-	/*
-	 * The object store's clock minus this host's. It stays 0 until the
+	/* The object store's clock minus this host's. It stays 0 until the
 	 * object store refuses a request because the two clocks differ too
-	 * much.
-	 */
+	 * much. */
 	int64_t skew_ns;
-	/*
-	 * Bytes of object data that were received and sent so far, including
-	 * those of unfinished requests.
-	 */
+	/* Bytes of object data that were received and sent so far, including
+	 * those of unfinished requests. */
 	uint64_t received_bytes, sent_bytes;
 };
 
 enum s3_op { S3_GET, S3_PUT, S3_DELETE, S3_LIST };
 
-/*
- * One request to the object store. The caller sets the fields up to `done`, and
- * zeroes the rest. All pointers are borrowed until done() is called.
- */
+/* One request to the object store. The caller sets the fields up to `done`, and
+ * zeroes the rest. All pointers are borrowed until done() is called. */
 struct s3_request {
 	enum s3_op op;
-	/*
-	 * The object's name, without the configured prefix. For LIST, only
-	 * names that begin with this text are listed.
-	 */
+	/* The object's name, without the configured prefix. For LIST, only
+	 * names that begin with this text are listed. */
 	const char *name;
 	const char *after; /* LIST: only names that sort after this name */
 	uint64_t offset;   /* GET: the first byte to read */
 	size_t bytes;	   /* GET: the most bytes to read; PUT: the size */
 	uint8_t *data;	   /* GET: the buffer to fill; PUT: the content */
 	uint8_t md5[16];   /* PUT: set by s3_digest() */
-	/*
-	 * For PUT, an input: mark the object as encrypted. For GET, a result:
-	 * the object has that mark.
-	 */
+	/* For PUT, an input: mark the object as encrypted. For GET, a result:
+	 * the object has that mark. */
 	bool is_encrypted;
 	void (*done)(struct s3_request *request);
 

@@ -9,10 +9,8 @@
  * it. */
 void s3_digest(struct s3_request *request);
 
-/*
- * Starts the request. When it has ended, request->done() is called once, from
- * the loop. Afterwards, free request->document with document_clear().
- */
+/* Starts the request. When it has ended, request->done() is called once, from
+ * the loop. Afterwards, free request->document with document_clear(). */
 void s3_start(struct s3 *s3, struct s3_request *request);
 
 #endif

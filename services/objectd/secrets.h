@@ -1,7 +1,5 @@
-/*
- * Reads and parses the secrets for the object store: the credentials and the
- * encryption key. No error text quotes a file's content.
- */
+/* Reads and parses the secrets for the object store: the credentials and the
+ * encryption key. No error text quotes a file's content. */
 #ifndef RAFTFS_SERVICES_OBJECTD_SECRETS_H
 #define RAFTFS_SERVICES_OBJECTD_SECRETS_H
 
@@ -18,27 +16,21 @@ struct secrets {
 	uint8_t key[CIPHER_KEY_BYTES];
 };
 
-/*
- * These two parse a file's content into *secrets, and modify `text` in doing
- * so. They return NULL on success, or a static error text.
- */
+/* These two parse a file's content into *secrets, and modify `text` in doing
+ * so. They return NULL on success, or a static error text. */
 const char *secrets_parse_credentials(char *text, struct secrets *secrets);
 const char *secrets_parse_key(char *text, struct secrets *secrets);
 
-/*
- * Reads the credentials and the key from the files that the configuration
+/* Reads the credentials and the key from the files that the configuration
  * names, and checks that the CA file can be read. On failure, writes the reason
- * to `fault`, returns false and leaves *secrets unchanged.
- */
+ * to `fault`, returns false and leaves *secrets unchanged. */
 RFS_MUST_USE bool secrets_load(const struct config_objects *config,
 			       struct secrets *secrets,
 			       char fault[SECRETS_FAULT_BYTES]);
 
-/*
- * Overwrites the credentials with asterisks wherever they occur in `text`, a
+/* Overwrites the credentials with asterisks wherever they occur in `text`, a
  * message from the S3 server. It also hides long words that are a part of a
- * credential, and words as long as a signature.
- */
+ * credential, and words as long as a signature. */
 void secrets_hide(const struct secrets *secrets, char *text);
 
 /* Removes all but certificates and revocation lists from PEM text. */

@@ -10,12 +10,10 @@ RFS_MUST_USE bool service_open(struct ev_loop *loop);
 /* Ends the threads; calls under way get no reply. */
 void service_stop(void);
 
-/*
- * Applies the section `objects` of the configuration, and reads the files that
+/* Applies the section `objects` of the configuration, and reads the files that
  * it names (secrets_reader.h). On failure, logs the reason and returns false.
  * The earlier settings then stay in force; if there are none, requests fail
- * with that reason.
- */
+ * with that reason. */
 bool service_configure(const struct config_objects *config);
 
 /* Takes over a connected socket and serves it. If is_only is set, the loop ends

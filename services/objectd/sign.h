@@ -1,5 +1,4 @@
-/*
- * Computes AWS Signature Version 4 for a request whose time is not that of this
+/* Computes AWS Signature Version 4 for a request whose time is not that of this
  * host's clock. That is needed when the object store's clock differs too much.
  *
  * libcurl signs all other requests. libcurl can take the time from a header,

@@ -15,10 +15,8 @@ struct child {
 	int64_t limit_ns;
 	/* if true, the child is not killed when limit_ns has passed */
 	bool goes_on;
-	/*
-	 * If true, the child moves out of the driver's cgroups, so that it can
-	 * outlive the driver (host.h).
-	 */
+	/* If true, the child moves out of the driver's cgroups, so that it can
+	 * outlive the driver (host.h). */
 	bool leaves;
 	char output[512]; /* a result: the start of its stdout and stderr */
 };
@@ -27,10 +25,8 @@ struct child {
  * limit_ns. Returns an errno value if no child could be started. */
 int child_run(struct child *child);
 
-/*
- * A function for child.run that executes a program. `ctx` is the program's
- * argument vector.
- */
+/* A function for child.run that executes a program. `ctx` is the program's
+ * argument vector. */
 int child_exec(void *ctx);
 
 #endif

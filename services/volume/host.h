@@ -1,5 +1,4 @@
-/*
- * Mounts volumes on this host. This is the part of a volume driver that runs
+/* Mounts volumes on this host. This is the part of a volume driver that runs
  * where the containers run.
  *
  * All state is in the kernel's mount table, and in a file beside each mount
@@ -24,10 +23,8 @@
 #include "services/volume/pool.h"
 
 struct volume_host {
-	/*
-	 * The driver's name, such as "raftfs-csi". The driver's mounts are
-	 * marked with it.
-	 */
+	/* The driver's name, such as "raftfs-csi". The driver's mounts are
+	 * marked with it. */
 	const char *driver;
 	/* which cluster to mount: `where` of raftfs_open(); may be NULL */
 	const char *source;
@@ -36,8 +33,7 @@ struct volume_host {
 	const char *program;
 };
 
-/*
- * Mounts the volume at `path`, and makes that directory if its parent exists.
+/* Mounts the volume at `path`, and makes that directory if its parent exists.
  * An existing mount is replaced if its process is dead, if it fails all calls,
  * or if the volume's directory was deleted. So call this before each
  * volume_host_bind(). A working mount keeps its options. `options` may be NULL.
@@ -51,17 +47,14 @@ RFS_MUST_USE enum rfs_err volume_host_mount(const struct volume_host *host,
 					    const char *options,
 					    const char *path);
 
-/*
- * Makes the mount at `path` the only owner of its volume in the cluster, unless
+/* Makes the mount at `path` the only owner of its volume in the cluster, unless
  * the mount is read-only. If the previous owner is dead, the call waits until
  * that owner's session has ended. Returns BUSY if another mount is the owner or
- * there is no answer, and NOENT if no volume is mounted there.
- */
+ * there is no answer, and NOENT if no volume is mounted there. */
 RFS_MUST_USE enum rfs_err volume_host_own(const struct volume_host *host,
 					  const char *path);
 
-/*
- * Bind-mounts `path` at `target`, which is made if its parent exists. If
+/* Bind-mounts `path` at `target`, which is made if its parent exists. If
  * `target` is a bind mount of an earlier mount of this volume, it is replaced.
  *
  * Returns NOENT if no volume is mounted at `path`. Returns EXIST if something
@@ -71,20 +64,16 @@ RFS_MUST_USE enum rfs_err volume_host_bind(const struct volume_host *host,
 					   const char *path, const char *target,
 					   bool is_read_only);
 
-/*
- * Unmounts the bind mount at `target`, and removes the empty directory. Returns
+/* Unmounts the bind mount at `target`, and removes the empty directory. Returns
  * OK also if either is missing, and EXIST if the mount there does not belong to
- * this driver.
- */
+ * this driver. */
 RFS_MUST_USE enum rfs_err volume_host_unbind(const struct volume_host *host,
 					     const char *target);
 
-/*
- * Unmounts the volume at `path`; the directory stays. A working mount first
+/* Unmounts the volume at `path`; the directory stays. A working mount first
  * commits its pending writes. After OK, no write of that mount can reach the
  * cluster any more. TIMEDOUT means that this is not certain yet, and the mount
- * stays. Other errors are those of volume_host_unbind().
- */
+ * stays. Other errors are those of volume_host_unbind(). */
 RFS_MUST_USE enum rfs_err volume_host_unmount(const struct volume_host *host,
 					      const char *path);
 
@@ -98,24 +87,18 @@ RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 					    const char *path,
 					    struct volume_usage *usage);
 
-/*
- * Returns true if the mount table has a mount of this driver at `path`, even if
- * the mount's process is dead.
- */
+/* Returns true if the mount table has a mount of this driver at `path`, even if
+ * the mount's process is dead. */
 bool volume_host_is_mounted(const struct volume_host *host, const char *path);
 
-/*
- * Returns true if the mount at `path` is bind-mounted elsewhere. A bind mount
+/* Returns true if the mount at `path` is bind-mounted elsewhere. A bind mount
  * with the same last path component as `path` does not count, because mount
- * propagation makes such copies.
- */
+ * propagation makes such copies. */
 bool volume_host_is_bound(const struct volume_host *host, const char *path);
 
-/*
- * Asks each mount process of this driver to restart itself with the executable
+/* Asks each mount process of this driver to restart itself with the executable
  * host->program. Failures are logged. Call it when the driver starts, on a
- * separate thread, because each mount that hangs takes some seconds.
- */
+ * separate thread, because each mount that hangs takes some seconds. */
 void volume_host_upgrade(const struct volume_host *host);
 
 #endif

@@ -30,18 +30,14 @@ struct volume_pool_config {
 	/* The directory of all volumes; NULL means VOLUME_ROOT. It is made with
 	 * the first volume. */
 	const char *root;
-	/*
-	 * A driver's half-made volumes are removed when that driver has shown
-	 * no sign of life for this time. 0 means one minute.
-	 */
+	/* A driver's half-made volumes are removed when that driver has shown
+	 * no sign of life for this time. 0 means one minute. */
 	int64_t abandoned_ns;
 };
 
-/*
- * Opens the pool; this works even if the cluster does not answer. It starts
+/* Opens the pool; this works even if the cluster does not answer. It starts
  * threads that copy volumes and empty the trash, so block signals first. The
- * strings of *config are copied.
- */
+ * strings of *config are copied. */
 RFS_MUST_USE enum rfs_err
 volume_pool_open(const struct volume_pool_config *config,
 		 struct volume_pool **pool);
@@ -60,26 +56,21 @@ struct volume_pool *volume_pool_current(struct volume_pool *first);
 #define VOLUME_BRIEF_NS (3 * NS_PER_SEC)
 struct volume_pool *volume_pool_brief(struct volume_pool *pool);
 
-/*
- * Returns true if this host is a node of the cluster, and false if it is a
- * remote client.
- */
+/* Returns true if this host is a node of the cluster, and false if it is a
+ * remote client. */
 bool volume_pool_is_on_node(const struct volume_pool *pool);
 
 /* Returns OK if the cluster answers within limit_ns. */
 RFS_MUST_USE enum rfs_err volume_pool_probe(struct volume_pool *pool,
 					    int64_t limit_ns);
 
-/*
- * Gets the cluster's size and free space. If a quota covers the volumes' root
- * directory, gets those of the quota instead.
- */
+/* Gets the cluster's size and free space. If a quota covers the volumes' root
+ * directory, gets those of the quota instead. */
 RFS_MUST_USE enum rfs_err volume_pool_space(struct volume_pool *pool,
 					    uint64_t *total_bytes,
 					    uint64_t *free_bytes);
 
-/*
- * Makes a volume or snapshot, or returns the existing one that has this name.
+/* Makes a volume or snapshot, or returns the existing one that has this name.
  *
  * A copy has the content that its source had at record.created_ns. That time
  * has passed when the call returns. If copying takes longer than wait_ns, it
@@ -101,40 +92,33 @@ RFS_MUST_USE enum rfs_err volume_create(struct volume_pool *pool,
 					const struct volume_spec *spec,
 					int64_t wait_ns, struct volume *volume);
 
-/*
- * Looks up a volume or snapshot by its id. If the volume uses an existing
+/* Looks up a volume or snapshot by its id. If the volume uses an existing
  * directory (record.existing) and that directory is missing, volume->ino is 0.
  */
 RFS_MUST_USE enum rfs_err volume_find(struct volume_pool *pool,
 				      enum volume_kind kind, const char *id,
 				      struct volume *volume);
 
-/*
- * Finds a volume like volume_find(), but may leave volume->record empty. A
+/* Finds a volume like volume_find(), but may leave volume->record empty. A
  * volume made by release 0.10 has its record only in a file, whose data may be
- * only in the object store. This function does not read that file.
- */
+ * only in the object store. This function does not read that file. */
 RFS_MUST_USE enum rfs_err volume_locate(struct volume_pool *pool,
 					const char *id, struct volume *volume);
 
-/*
- * Fills *volume for any existing directory, so that it can be mounted like a
+/* Fills *volume for any existing directory, so that it can be mounted like a
  * volume (a static volume). The result has no record, and the id "". The path
  * must not be derived from a volume id. Returns INVALID if the path is
  * relative, has "..", or leads through a symbolic link or into a snapshot of
  * the file system. It also returns INVALID if a mount of the directory would
- * expose the records of volumes.
- */
+ * expose the records of volumes. */
 RFS_MUST_USE enum rfs_err volume_find_directory(struct volume_pool *pool,
 						const char *path,
 						struct volume *volume);
 
-/*
- * volume_list() gives up to `most` volumes (0 for all), sorted by id with
+/* volume_list() gives up to `most` volumes (0 for all), sorted by id with
  * strcmp(). It begins after the id `after`, which need not exist; NULL begins
  * at the first id. If source_id is not NULL, only the copies of that volume are
- * listed. The caller frees *list.
- */
+ * listed. The caller frees *list. */
 struct volume_query {
 	enum volume_kind kind;
 	const char *after;
@@ -147,28 +131,23 @@ RFS_MUST_USE enum rfs_err volume_list(struct volume_pool *pool,
 				      struct volume **list, size_t *count,
 				      bool *has_more);
 
-/*
- * Deletes a volume or snapshot. The call takes only a few log commits; the data
+/* Deletes a volume or snapshot. The call takes only a few log commits; the data
  * is removed in the background. An unfinished copy is cancelled. A directory
  * that existed before the volume stays. Returns OK also if there is no such
  * volume, and NOTEMPTY if a host has claimed it (volume_claim()) or mounted it
- * (users.h).
- */
+ * (users.h). */
 RFS_MUST_USE enum rfs_err volume_delete(struct volume_pool *pool,
 					enum volume_kind kind, const char *id);
 
-/*
- * Raises the volume's quota to at least `bytes`. A volume without a limit stays
+/* Raises the volume's quota to at least `bytes`. A volume without a limit stays
  * unlimited. Returns INVALID if the volume was made from an existing directory.
  */
 RFS_MUST_USE enum rfs_err volume_expand(struct volume_pool *pool,
 					const char *id, uint64_t bytes,
 					struct volume *volume);
 
-/*
- * A volume's usage as df(1) shows it. For a volume without a quota, these are
- * the figures of the whole cluster.
- */
+/* A volume's usage as df(1) shows it. For a volume without a quota, these are
+ * the figures of the whole cluster. */
 struct volume_usage {
 	uint64_t total_bytes, used_bytes, free_bytes;
 	uint64_t total_files, used_files, free_files;
@@ -178,21 +157,17 @@ RFS_MUST_USE enum rfs_err volume_measure(struct volume_pool *pool,
 					 const struct volume *volume,
 					 struct volume_usage *usage);
 
-/*
- * These two add and remove a claim: a record that `host` uses the volume.
+/* These two add and remove a claim: a record that `host` uses the volume.
  * volume_delete() refuses a volume that has a claim. Claims are for callers
  * such as Docker, which do not know the users on other hosts. `host` must pass
- * volume_id_is_valid(). Releasing a volume that is not claimed is OK.
- */
+ * volume_id_is_valid(). Releasing a volume that is not claimed is OK. */
 RFS_MUST_USE enum rfs_err volume_claim(struct volume_pool *pool, const char *id,
 				       const char *host);
 RFS_MUST_USE enum rfs_err volume_release(struct volume_pool *pool,
 					 const char *id, const char *host);
 
-/*
- * Writes the hosts that have claimed the volume into `hosts`, separated by ",
- * ". A text that does not fit is cut.
- */
+/* Writes the hosts that have claimed the volume into `hosts`, separated by ",
+ * ". A text that does not fit is cut. */
 RFS_MUST_USE enum rfs_err volume_claims(struct volume_pool *pool,
 					const char *id, char *hosts,
 					size_t bytes);

@@ -1,5 +1,4 @@
-/*
- * Prevents volume_delete() from deleting a mounted volume.
+/* Prevents volume_delete() from deleting a mounted volume.
  *
  * Each mount has a session with the cluster. The driver records that session in
  * the mounted volume, and the record counts as long as the session lives. So
@@ -18,16 +17,13 @@ struct users_host {
 	const char *name; /* the host's name in messages */
 };
 
-/*
- * Records in the volume that this host has mounted it. Returns NOENT if the
+/* Records in the volume that this host has mounted it. Returns NOENT if the
  * volume is being deleted. After other failures, as in a full cluster,
- * users_follow() makes the record later.
- */
+ * users_follow() makes the record later. */
 RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
 				    const struct volume *volume);
 
-/*
- * Each mounted volume has a record that names the session of its mount. This
+/* Each mounted volume has a record that names the session of its mount. This
  * function runs for ever, and updates the records of all the driver's mounts
  * when their sessions change.
  *

@@ -29,31 +29,25 @@ void access_forget(struct command_user *who);
  * clients. */
 bool access_is_operator(const struct command_user *who);
 
-/*
- * Returns the user whose permissions apply to this request from `who`. That is
+/* Returns the user whose permissions apply to this request from `who`. That is
  * normally `who` itself. But a mount that runs as root names the calling user
  * when it reads snapshots or other past states. The result's groups are
- * borrowed.
- */
+ * borrowed. */
 struct command_user access_reader(const struct command_user *who,
 				  const DistributedFs__FileRequest *request);
 
-/*
- * Checks whether the user may make this read in a past state of the tree, such
+/* Checks whether the user may make this read in a past state of the tree, such
  * as a snapshot. It is for past states that are marked private (past_access.h).
  * Returns OK, ACCESS, or NODATA for an attribute that is hidden from the user.
- * request->ino must be the number that the inode has in the present tree.
- */
+ * request->ino must be the number that the inode has in the present tree. */
 struct past;
 RFS_MUST_USE enum rfs_err
 access_read_past(struct past *past, const struct command_user *who,
 		 const DistributedFs__FileRequest *request);
 
-/*
- * Returns true if `name` is the extended attribute of a POSIX ACL. Any user may
+/* Returns true if `name` is the extended attribute of a POSIX ACL. Any user may
  * read ACLs in snapshots and other past states, because kernels need them for
- * permission checks.
- */
+ * permission checks. */
 bool access_is_acl(struct bytes name);
 
 /* Checks by the state `kv` whether the user may make this read. Returns OK,
@@ -63,45 +57,35 @@ RFS_MUST_USE enum rfs_err
 access_read(struct kv *kv, const struct command_user *who,
 	    const DistributedFs__FileRequest *request);
 
-/*
- * Checks a change before it goes to the log, and returns OK if it may succeed.
+/* Checks a change before it goes to the log, and returns OK if it may succeed.
  * Returns DENIED if the command names the uid or session of another user, and
  * NO_SESSION if its session does not exist. ACCESS and PERM come from
- * machine_foresee(), which predicts the permission check.
- */
+ * machine_foresee(), which predicts the permission check. */
 RFS_MUST_USE enum rfs_err access_change(struct kv *kv,
 					const struct command_user *who,
 					const char *label,
 					const struct command *command);
 
-/*
- * Returns OK if the session belongs to the user that `label` identifies
+/* Returns OK if the session belongs to the user that `label` identifies
  * (access_label()). Errors: NO_SESSION; NOT_OWNER if an administrator has
- * banned (fenced) the session; DENIED if it has another label.
- */
+ * banned (fenced) the session; DENIED if it has another label. */
 RFS_MUST_USE enum rfs_err access_owns_session(struct kv *kv, const char *label,
 					      uint64_t session);
 
-/*
- * Like access_owns_session(), but also accepts an expired session of the same
+/* Like access_owns_session(), but also accepts an expired session of the same
  * user. That is needed because a command may ask for the result of a request of
- * the expired session.
- */
+ * the expired session. */
 RFS_MUST_USE enum rfs_err
 access_may_name_session(struct kv *kv, const char *label, uint64_t session);
 
-/*
- * Returns true if the inode's file type allows the extended attribute that
+/* Returns true if the inode's file type allows the extended attribute that
  * `command` sets, or if the state `kv` does not have the inode. The check also
- * applies to root.
- */
+ * applies to root. */
 bool access_type_fits(struct kv *kv, const struct command *command);
 
-/*
- * access_label() writes the label that is stored with each session of `who`,
+/* access_label() writes the label that is stored with each session of `who`,
  * and that identifies this user. access_change() later compares it to recognize
- * the session's owner.
- */
+ * the session's owner. */
 #define ACCESS_LABEL_BYTES COMMAND_LABEL_MAX
 void access_label(const struct command_user *who,
 		  char label[ACCESS_LABEL_BYTES]);

@@ -21,27 +21,21 @@ struct turn {
 	bool started;
 };
 
-/*
- * Creates a queue that calls start() when a change may begin. start() may call
- * fair_queue_end() before it returns. Returns NULL if out of memory.
- */
+/* Creates a queue that calls start() when a change may begin. start() may call
+ * fair_queue_end() before it returns. Returns NULL if out of memory. */
 struct fair_queue *fair_queue_new(void (*start)(struct turn *turn));
 void fair_queue_free(struct fair_queue *queue); /* may be NULL */
 
-/*
- * Queues a change of the user `uid`. start() is called for it now, or when
- * earlier changes of this user have ended. Root never waits.
- */
+/* Queues a change of the user `uid`. start() is called for it now, or when
+ * earlier changes of this user have ended. Root never waits. */
 void fair_queue_take(struct fair_queue *queue, struct turn *turn, uint32_t uid,
 		     int64_t now_ns);
 /* Call this when the turn's change has ended, or will never begin. */
 void fair_queue_end(struct fair_queue *queue, struct turn *turn,
 		    int64_t now_ns);
 
-/*
- * Removes one waiting change from the queue, without calling start(). Returns
- * that change, or NULL if none waits.
- */
+/* Removes one waiting change from the queue, without calling start(). Returns
+ * that change, or NULL if none waits. */
 struct turn *fair_queue_drop(struct fair_queue *queue);
 
 #endif

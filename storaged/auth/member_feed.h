@@ -1,5 +1,4 @@
-/*
- * Keeps the list of members that this node gives to hosts that are not nodes
+/* Keeps the list of members that this node gives to hosts that are not nodes
  * (proto/membership.h). It also tells timesyncd of these members, and of the
  * clients that have joined (timesyncd/tiers/rollfeed.h).
  *
@@ -38,30 +37,22 @@ struct member_feed {
 void member_feed_report(struct member_feed *feed,
 			const struct members *members);
 
-/*
- * Updates feed->image if the reported list of members has become committed.
+/* Updates feed->image if the reported list of members has become committed.
  * Call it after member_feed_report(), and when log entries were applied.
- * Returns true if feed->image has changed.
- */
+ * Returns true if feed->image has changed. */
 bool member_feed_look(struct member_feed *feed);
 
-/*
- * Like member_feed_look(), but also updates feed->cluster, the cluster's id,
- * from the replicated state.
- */
+/* Like member_feed_look(), but also updates feed->cluster, the cluster's id,
+ * from the replicated state. */
 bool member_feed_tick(struct member_feed *feed);
 
-/*
- * Takes ownership of `fd`, a socket to timesyncd that the supervisor has sent
- * (HANDOUT_ROLL). It replaces any earlier socket.
- */
+/* Takes ownership of `fd`, a socket to timesyncd that the supervisor has sent
+ * (HANDOUT_ROLL). It replaces any earlier socket. */
 void member_feed_set_link(struct member_feed *feed, int fd);
 void member_feed_fini(struct member_feed *feed);
 
-/*
- * Sends timesyncd the members and the remote clients. Call it when either list
- * has changed.
- */
+/* Sends timesyncd the members and the remote clients. Call it when either list
+ * has changed. */
 void member_feed_tell_timesyncd(struct member_feed *feed);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Encodes and decodes receipts for deposits. A deposit is file data that a
+/* Encodes and decodes receipts for deposits. A deposit is file data that a
  * client sends to the nodes before the write that uses it (WRITE_STORE in
  * files.proto). The nodes keep the data as a chunk, and return a receipt that
  * identifies the chunk. The client names the data by that receipt in a later

@@ -1,5 +1,4 @@
-/*
- * The roll: the list of the remote clients that may connect. It has the clients
+/* The roll: the list of the remote clients that may connect. It has the clients
  * of raftfs.conf, followed by those that have joined with a token and are
  * recorded in the replicated state (core/auth/client_record.h).
  *
@@ -15,8 +14,7 @@
 #include "proto/enroll.pb-c.h"
 #include "storaged/core/auth/client_record.h"
 
-/*
- * Before a read, a node normally waits for the latest committed entries (a read
+/* Before a read, a node normally waits for the latest committed entries (a read
  * barrier). It may skip the barrier if a joined client reads inodes to which
  * that client has exclusive rights. But then the node could miss that the
  * client was removed. So it skips the barrier only within ROLL_TRUST_NS of its
@@ -43,10 +41,8 @@ struct roll {
  * sections of raftfs.conf. Both pointers are borrowed. */
 void roll_init(struct roll *roll, struct config *config, struct state *state);
 
-/*
- * If roll->is_outdated is set, reads the list of joined clients from the
- * replicated state again. Returns true if it has read the list.
- */
+/* If roll->is_outdated is set, reads the list of joined clients from the
+ * replicated state again. Returns true if it has read the list. */
 bool roll_follow(struct roll *roll);
 
 /* Returns the section of raftfs.conf with this name, or NULL. */

@@ -1,5 +1,4 @@
-/*
- * Tickets make sure that a user other than root addresses an inode by its
+/* Tickets make sure that a user other than root addresses an inode by its
  * number only after reaching it by name, through searchable directories.
  *
  * A *ticket* is the inode's number and the uid, signed with the secret of the
@@ -42,20 +41,16 @@ struct ticketing_deps {
 struct ticketing *ticketing_new(const struct ticketing_deps *deps);
 void ticketing_free(struct ticketing *ticketing);
 
-/*
- * Returns true if this node knows the cluster's secret, with which tickets are
+/* Returns true if this node knows the cluster's secret, with which tickets are
  * signed. If the cluster has no secret yet, this call asks the cluster to make
- * one.
- */
+ * one. */
 bool ticketing_can_sign(struct ticketing *ticketing);
 /* Like ticketing_can_sign(), but never requests a secret. */
 bool ticketing_has_secret(struct ticketing *ticketing);
-/*
- * Derives the cluster's key pair from the cluster's secret. A token for joining
+/* Derives the cluster's key pair from the cluster's secret. A token for joining
  * names this key, so that the joining host can verify the cluster. The caller
  * must wipe *key after use. Returns false if this node does not know the secret
- * yet.
- */
+ * yet. */
 struct node_key;
 bool ticketing_cluster_key(struct ticketing *ticketing, struct node_key *key);
 /* Returns the signature of `text`, which is never 0. Call it only when the
@@ -77,26 +72,20 @@ ticketing_check(struct ticketing *ticketing, const struct command_user *who,
 		const struct reached *reached,
 		const DistributedFs__FileRequest *asked);
 
-/*
- * Adds a ticket to attributes that are about to be sent to `who`. The ticket is
- * the signed proof that this user may address the inode by its number.
- */
+/* Adds a ticket to attributes that are about to be sent to `who`. The ticket is
+ * the signed proof that this user may address the inode by its number. */
 void ticketing_show(struct ticketing *ticketing, const struct command_user *who,
 		    struct reached **reached, DistributedFs__FileAttr *attr);
 
-/*
- * Returns a ticket: the signed proof that `who` may address `ino` by its
- * number. Use it for a directory entry that is listed without attributes.
- */
+/* Returns a ticket: the signed proof that `who` may address `ino` by its
+ * number. Use it for a directory entry that is listed without attributes. */
 uint64_t ticketing_list(struct ticketing *ticketing,
 			const struct command_user *who,
 			struct reached **reached, uint64_t ino);
 
-/*
- * ticketing_writer() returns a signed proof (ticket) that `who` has created
+/* ticketing_writer() returns a signed proof (ticket) that `who` has created
  * `ino`, and so may write to it in `session` whatever its mode.
- * ticketing_is_writer() returns true if the request carries such a ticket.
- */
+ * ticketing_is_writer() returns true if the request carries such a ticket. */
 uint64_t ticketing_writer(const struct ticketing *ticketing,
 			  const struct command_user *who, uint64_t ino,
 			  uint64_t session);

@@ -1,5 +1,4 @@
-/*
- * Counts the resources that each user takes, and that all users take together:
+/* Counts the resources that each user takes, and that all users take together:
  * connections, memory, sessions and open files. A user is a uid. This module
  * only counts; admission.h decides what is refused.
  *
@@ -35,11 +34,9 @@ struct user_limits *user_limits_new(const struct config *config,
 				    uint64_t clients_max);
 void user_limits_free(struct user_limits *limits); /* NULL is fine */
 
-/*
- * Returns the user's counters (a share), which are valid until
+/* Returns the user's counters (a share), which are valid until
  * user_limits_free(). A user who disconnects and comes back gets the same
- * counters, with their old values.
- */
+ * counters, with their old values. */
 struct share *share_of(struct user_limits *limits, uint32_t uid);
 
 /* Like share_of(), for a remote client, which counts as one user who is not
@@ -50,10 +47,8 @@ struct share *share_of_client(struct user_limits *limits, const char *name);
  * limit does not apply to root. */
 uint64_t share_limit(const struct share *share, enum share_kind kind);
 
-/*
- * Returns the counters for all users together. Use them only for reading, and
- * for share_set().
- */
+/* Returns the counters for all users together. Use them only for reading, and
+ * for share_set(). */
 struct share *share_of_all(struct user_limits *limits);
 
 /* Returns true if the user's count of this kind may grow by `more`. */
@@ -66,8 +61,7 @@ void share_add(struct share *share, enum share_kind kind, int64_t change);
 
 uint64_t share_count(const struct share *share, enum share_kind kind);
 
-/*
- * The replicated state has a user's sessions and open files, including those
+/* The replicated state has a user's sessions and open files, including those
  * opened earlier or through other nodes. The caller counts them there, and
  * stores the count with share_set(). share_add() then follows the changes that
  * this node hears of. The node does not hear of everything that ends, so the

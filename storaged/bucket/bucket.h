@@ -42,11 +42,9 @@ struct bucket_body {
 RFS_MUST_USE bool bucket_body_new(struct bucket_body *body, size_t room);
 void bucket_body_free(struct bucket_body *body); /* may be all zero */
 
-/*
- * Called with the result of a request. `got` is the data of a GET, and is valid
+/* Called with the result of a request. `got` is the data of a GET, and is valid
  * only during the call. If got.block is set, the callback may keep the data
- * with block_hold() (proto/block.h).
- */
+ * with block_hold() (proto/block.h). */
 typedef void bucket_done(void *ctx, enum rfs_err err, struct loan got);
 
 /* Uploads the first `bytes` of the body, at most OBJECT_BYTES_MAX. The body
@@ -62,27 +60,21 @@ void bucket_get(struct bucket *bucket, const char *name, uint64_t offset,
 void bucket_delete(struct bucket *bucket, const char *name, bucket_done *done,
 		   void *ctx);
 
-/*
- * Tests each kind of request on the object store, as `raftfs objects check`
- * does. After a failure, bucket_fault() names the step that has failed.
- */
+/* Tests each kind of request on the object store, as `raftfs objects check`
+ * does. After a failure, bucket_fault() names the step that has failed. */
 void bucket_try(struct bucket *bucket, bucket_done *done, void *ctx);
 
-/*
- * bucket_list() gets one page of the object names that begin with `prefix` and
+/* bucket_list() gets one page of the object names that begin with `prefix` and
  * sort after `after`, which may be "". The callback borrows the names, which
- * are sorted. If has_more is set, ask again with the last name as `after`.
- */
+ * are sorted. If has_more is set, ask again with the last name as `after`. */
 typedef void bucket_listed(void *ctx, enum rfs_err err, char *const *names,
 			   size_t count, bool has_more);
 void bucket_list(struct bucket *bucket, const char *prefix, const char *after,
 		 bucket_listed *done, void *ctx);
 
-/*
- * Returns a number that identifies the connection to objectd, the daemon that
+/* Returns a number that identifies the connection to objectd, the daemon that
  * talks to the object store. While the number stays the same, objectd uses the
- * same endpoint, bucket, prefix and encryption key.
- */
+ * same endpoint, bucket, prefix and encryption key. */
 uint64_t bucket_connection(const struct bucket *bucket);
 
 /* Returns when objectd last reported that the data of a GET is arriving, or 0

@@ -1,5 +1,4 @@
-/*
- * Reads chunks of file data from the object store. Chunks that lie close
+/* Reads chunks of file data from the object store. Chunks that lie close
  * together and are wanted at the same time are fetched with one request. A
  * chunk whose read has just failed fails again at once, without a request
  * (suspects.h).
@@ -22,37 +21,27 @@ struct download {
 	bool has_reader; /* a program waits for the chunk */
 	/* the chunk is read only to compare it with its hash */
 	bool is_check;
-	/*
-	 * Where the chunk lies in the object store; place.object is 0 if the
-	 * object store does not have the chunk.
-	 */
+	/* Where the chunk lies in the object store; place.object is 0 if the
+	 * object store does not have the chunk. */
 	struct catalog_place place;
 	struct catalog_object object;
-	/*
-	 * Called once, from the loop, with the result. `got` is the data, and
+	/* Called once, from the loop, with the result. `got` is the data, and
 	 * is valid only during the call unless the callback holds got.block.
-	 * The data is not checked against `sha256` yet.
-	 */
+	 * The data is not checked against `sha256` yet. */
 	void (*done)(struct download *download, enum rfs_err err,
 		     struct loan got);
 
 	/* The rest is private to download.c. */
 	struct download *prev, *next;
-	/*
-	 * The queue in which this download waits for flow control; NULL if it
-	 * does not wait.
-	 */
+	/* The queue in which this download waits for flow control; NULL if it
+	 * does not wait. */
 	struct download_lane *lane;
-	/*
-	 * If a recent read of this chunk has failed, the download fails at
+	/* If a recent read of this chunk has failed, the download fails at
 	 * once, without a request. This is then the error of that earlier read;
-	 * otherwise OK.
-	 */
+	 * otherwise OK. */
 	enum rfs_err remembered;
-	/*
-	 * The request to the object store that included this chunk. Its `err`
-	 * is OK if the data arrived.
-	 */
+	/* The request to the object store that included this chunk. Its `err`
+	 * is OK if the data arrived. */
 	struct failed_read request;
 };
 
@@ -71,10 +60,8 @@ bool download_locate(struct downloads *downloads, struct download *download);
  * this function. */
 void download_start(struct downloads *downloads, struct download *download);
 
-/*
- * Gives this download priority, because a program now waits for it. The
- * download need not have been started yet.
- */
+/* Gives this download priority, because a program now waits for it. The
+ * download need not have been started yet. */
 void download_hurry(struct downloads *downloads, struct download *download);
 
 /* Reports that a download ended with `err`. Call it inside done(), or later
@@ -94,11 +81,9 @@ bool download_confirm(struct downloads *downloads,
 bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,
 		      size_t size);
 
-/*
- * Returns true if the object store seems to be unreachable. That is so if a
+/* Returns true if the object store seems to be unreachable. That is so if a
  * recent download has failed, no test read (store_probe.h) shows that access
- * works, and no peer reads from the object store for this node.
- */
+ * works, and no peer reads from the object store for this node. */
 bool downloads_are_failing(const struct downloads *downloads);
 
 #endif

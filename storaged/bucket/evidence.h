@@ -1,5 +1,4 @@
-/*
- * Gets the evidence that a node needs before it deletes its local copy of a
+/* Gets the evidence that a node needs before it deletes its local copy of a
  * chunk. The evidence is that some node has just read the chunk back from the
  * object store, with the right hash (STORAGE.md E4b).
  *
@@ -28,16 +27,13 @@ void evidence_free(struct evidence *evidence);
 /* Call it at least once a second. It does not read the state. */
 void evidence_tick(struct evidence *evidence);
 
-/*
- * Returns true if, in the last 30 s, some node has read the chunk from its
+/* Returns true if, in the last 30 s, some node has read the chunk from its
  * present place in the object store and found the right hash. Otherwise it
  * starts such a check, unless too many are running, and returns false. The
- * caller should then ask again soon.
- */
+ * caller should then ask again soon. */
 bool evidence_seek(struct evidence *evidence, struct kv *kv, uint64_t chunk);
 
-/*
- * Returns true while a check that evidence_seek() has started is still running.
+/* Returns true while a check that evidence_seek() has started is still running.
  */
 bool evidence_is_awaited(const struct evidence *evidence);
 

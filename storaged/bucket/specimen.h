@@ -1,5 +1,4 @@
-/*
- * Chooses and verifies a "specimen": a part of an object in the object store
+/* Chooses and verifies a "specimen": a part of an object in the object store
  * whose right content this node knows.
  *
  * A specimen is the manifest of an uploaded checkpoint, or a chunk with a known
@@ -29,12 +28,10 @@ struct specimen {
 	uint64_t failed_data;
 };
 
-/*
- * Chooses the next object to verify, and sets the fields of *specimen that say
+/* Chooses the next object to verify, and sets the fields of *specimen that say
  * what to read. While verifications fail, successive calls try all checkpoints
  * in turn, and then the data objects. Returns false if this call found nothing
- * to read.
- */
+ * to read. */
 bool specimen_choose(struct specimen *specimen, struct kv *kv,
 		     uint64_t generation);
 

@@ -1,5 +1,4 @@
-/*
- * Reads a byte range of an object from the object store. The request goes
+/* Reads a byte range of an object from the object store. The request goes
  * through this node's objectd (the S3 client daemon), or through a peer's.
  *
  * If one route fails or does not answer, the next is tried. The first data that
@@ -23,24 +22,18 @@ struct store_route *store_route_new(const struct objects_deps *deps,
 /* Call it after bucket_stop() and cluster_stop_asking(). It accepts NULL. */
 void store_route_free(struct store_route *route);
 
-/*
- * Reads a range of the object `name`, and passes the data or an error to
+/* Reads a range of the object `name`, and passes the data or an error to
  * done(), as bucket_get() does. The error CLOSED means that neither this node
- * nor any reachable peer can use the object store.
- */
+ * nor any reachable peer can use the object store. */
 void store_route_get(struct store_route *route, const char *name,
 		     uint64_t offset, uint32_t bytes, bucket_done *done,
 		     void *ctx);
-/*
- * Returns a message that says why the read has failed. Call it only inside the
- * `done` callback of store_route_get().
- */
+/* Returns a message that says why the read has failed. Call it only inside the
+ * `done` callback of store_route_get(). */
 const char *store_route_reason(const struct store_route *route);
 
-/*
- * Reads a range of an object for a peer that has called cluster_get_object().
- * `done` may be called before this function returns.
- */
+/* Reads a range of an object for a peer that has called cluster_get_object().
+ * `done` may be called before this function returns. */
 void store_route_serve(struct store_route *route, const char *name,
 		       uint64_t offset, uint32_t bytes, cluster_get_done *done,
 		       void *ctx);
@@ -48,10 +41,8 @@ void store_route_serve(struct store_route *route, const char *name,
 /* Returns true if the object store has answered through a peer in the last few
  * seconds. */
 bool store_route_has_peer(const struct store_route *route);
-/*
- * If a recent read failed on this node but succeeded through a peer, returns
- * the error text of this node's attempt. Otherwise returns "".
- */
+/* If a recent read failed on this node but succeeded through a peer, returns
+ * the error text of this node's attempt. Otherwise returns "". */
 const char *store_route_fault(const struct store_route *route);
 
 #endif

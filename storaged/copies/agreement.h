@@ -1,5 +1,4 @@
-/*
- * Compares this node's replicated state with those of the other nodes, by
+/* Compares this node's replicated state with those of the other nodes, by
  * exchanging checksums of the state ("digests"; rule E6).
  *
  * Getting a digest needs no scan (state_digest()). Each node keeps the digest
@@ -41,11 +40,9 @@ struct agreement_deps {
 struct agreement *agreement_new(const struct agreement_deps *deps);
 void agreement_free(struct agreement *agreement);
 
-/*
- * Saves the checksum of the committed state, for comparison with other nodes.
+/* Saves the checksum of the committed state, for comparison with other nodes.
  * Call it whenever the timestamp of a log entry is in a later second than that
- * of the entry before it.
- */
+ * of the entry before it. */
 void agreement_keep_digest(struct agreement *agreement);
 
 /* Call it when a snapshot has replaced the state. It forgets all that is known
@@ -59,12 +56,10 @@ uint64_t agreement_confirmed_index(const struct agreement *agreement);
 /* Call it once a second. */
 void agreement_tick(struct agreement *agreement);
 
-/*
- * agreement_tell_digests() adds this node's checksums of the state to *status,
+/* agreement_tell_digests() adds this node's checksums of the state to *status,
  * for a peer. agreement_report() adds the result of the comparison, for an
  * operator. *status then points into `agreement` until the next call. The
- * caller must have no read transaction open.
- */
+ * caller must have no read transaction open. */
 void agreement_tell_digests(struct agreement *agreement,
 			    DistributedFs__StorageStatus *status);
 void agreement_report(struct agreement *agreement,

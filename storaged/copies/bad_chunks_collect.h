@@ -1,5 +1,4 @@
-/*
- * Collects each member's bad-chunk list: the chunks of which that member has no
+/* Collects each member's bad-chunk list: the chunks of which that member has no
  * sound copy. With these lists, any node can count the copies of a chunk
  * (core/copies/copy_count.h).
  *
@@ -37,31 +36,24 @@ void bad_chunks_collect_free(struct bad_chunks_collect *collect);
 /* Call it once a second. */
 void bad_chunks_collect_tick(struct bad_chunks_collect *collect);
 
-/*
- * Asks all members for their bad-chunk lists now, unless they were just asked.
+/* Asks all members for their bad-chunk lists now, unless they were just asked.
  */
 void bad_chunks_collect_refresh(struct bad_chunks_collect *collect);
 
-/*
- * Takes this node's applied log index as a goal that all members must reach. A
+/* Takes this node's applied log index as a goal that all members must reach. A
  * member that has not applied the log that far counts as behind. For one second
- * after this call, a report is not marked as current if a member is behind.
- */
+ * after this call, a report is not marked as current if a member is behind. */
 void bad_chunks_collect_set_goal(struct bad_chunks_collect *collect);
 
-/*
- * Makes all members check and repair their chunks, by chunk_scrub_verify(). The
+/* Makes all members check and repair their chunks, by chunk_scrub_verify(). The
  * node with the id `except` is left out; 0 leaves out no node. Each member
- * counts as still working until it has answered.
- */
+ * counts as still working until it has answered. */
 void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
 			       DistributedFs__VerifyDepth depth,
 			       uint32_t except);
 
-/*
- * Returns true if `node` is this node, or a connected peer that answers
- * requests without a long delay.
- */
+/* Returns true if `node` is this node, or a connected peer that answers
+ * requests without a long delay. */
 bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
 				uint32_t node);
 
@@ -73,19 +65,15 @@ bool bad_chunks_collect_is_fresh(const struct bad_chunks_collect *collect,
 bool bad_chunks_collect_is_witness(const struct bad_chunks_collect *collect,
 				   uint32_t node);
 
-/*
- * Returns the members' bad-chunk lists as this node knows them now, for the
+/* Returns the members' bad-chunk lists as this node knows them now, for the
  * functions of copy_count.h. The result uses kv, and is valid until the event
- * loop runs again.
- */
+ * loop runs again. */
 const struct copy_count *
 bad_chunks_collect_copies(struct bad_chunks_collect *collect, struct kv *kv);
 
-/*
- * Returns the section about chunk copies for this node's status reply, valid
+/* Returns the section about chunk copies for this node's status reply, valid
  * until the next call. with_ids adds the ids of the bad chunks, which a peer
- * needs. The caller fills in the fields about files.
- */
+ * needs. The caller fills in the fields about files. */
 DistributedFs__CopiesStatus *
 bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
 			  bool with_ids);

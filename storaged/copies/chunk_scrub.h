@@ -41,42 +41,30 @@ void chunk_scrub_free(struct chunk_scrub *scrub);
 /* Call it once a second. */
 void chunk_scrub_tick(struct chunk_scrub *scrub);
 
-/*
- * Call it once this node has applied all entries that were committed when it
- * opened its state.
- */
+/* Call it once this node has applied all entries that were committed when it
+ * opened its state. */
 void chunk_scrub_caught_up(struct chunk_scrub *scrub);
-/*
- * Call it when the replicated state was replaced. The scrub pauses, and
- * continues when the new state has caught up with the log.
- */
+/* Call it when the replicated state was replaced. The scrub pauses, and
+ * continues when the new state has caught up with the log. */
 void chunk_scrub_restart(struct chunk_scrub *scrub);
-/*
- * Starts the scrub again at the first chunk. Call it when the replicated state
- * has turned out to be wrong, so that earlier results do not count.
- */
+/* Starts the scrub again at the first chunk. Call it when the replicated state
+ * has turned out to be wrong, so that earlier results do not count. */
 void chunk_scrub_begin_again(struct chunk_scrub *scrub);
 
-/*
- * Call it when an applied log entry has added this large chunk to a file. One
- * node then checks the chunk's hash soon.
- */
+/* Call it when an applied log entry has added this large chunk to a file. One
+ * node then checks the chunk's hash soon. */
 void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk);
 
-/*
- * Starts a check on demand. The node catches up with the log, retries all
+/* Starts a check on demand. The node catches up with the log, retries all
  * repairs, and reads its chunks back as thoroughly as `depth` says.
- * chunk_scrub_is_working() is true until all of that has ended.
- */
+ * chunk_scrub_is_working() is true until all of that has ended. */
 void chunk_scrub_verify(struct chunk_scrub *scrub,
 			DistributedFs__VerifyDepth depth);
 bool chunk_scrub_is_working(const struct chunk_scrub *scrub);
 
-/*
- * Returns true if this node's list of bad chunks is complete, as far as the
+/* Returns true if this node's list of bad chunks is complete, as far as the
  * node knows. The list then names every chunk that the node should have, but
- * has no sound copy of.
- */
+ * has no sound copy of. */
 bool chunk_scrub_is_complete(const struct chunk_scrub *scrub);
 
 void chunk_scrub_status(const struct chunk_scrub *scrub,

@@ -1,5 +1,4 @@
-/*
- * Decides for `raftfs members remove` whether the other nodes have enough
+/* Decides for `raftfs members remove` whether the other nodes have enough
  * copies of all chunks, so that a node may leave (STORAGE.md E4).
  *
  * If the leaving node answers, all other nodes first read their copies back,
@@ -18,11 +17,9 @@
 void removal_begin(struct bad_chunks_collect *collect, uint32_t leaving,
 		   bool is_replaced);
 
-/*
- * Decides whether the node `leaving` may be removed. is_unlinked is true if the
+/* Decides whether the node `leaving` may be removed. is_unlinked is true if the
  * leader has no connection to that node, as happens after the node has lost its
- * log.
- */
+ * log. */
 struct copy_count_removal removal_judge(struct bad_chunks_collect *collect,
 					struct kv *kv, uint32_t leaving,
 					bool is_replaced, bool is_unlinked);

@@ -19,12 +19,10 @@ struct freed {
 	size_t capacity;
 };
 
-/*
- * The size of the list in which a command records by how much it exceeds quota
+/* The size of the list in which a command records by how much it exceeds quota
  * limits (overdraft.h). A command checks its quotas at most twice. Each check
  * covers two limits (files, bytes) in two quotas (directory, user). That gives
- * at most 8 amounts.
- */
+ * at most 8 amounts. */
 #define APPLY_DRAWS_MAX 8u
 struct apply_overdraft {
 	bool is_allowed;
@@ -45,62 +43,45 @@ struct apply {
 	struct meta meta; /* loaded before, saved after the command */
 	const struct command *command;
 	uint64_t index;
-	/*
-	 * The log entry's timestamp, for ages and timeouts. Users do not see
-	 * it.
-	 */
+	/* The log entry's timestamp, for ages and timeouts. Users do not see
+	 * it. */
 	int64_t ts_ns;
 	/* The time that users see; it goes into the times of inodes. */
 	int64_t file_ns;
-	/*
-	 * The part of a correction of the users' time that was still
+	/* The part of a correction of the users' time that was still
 	 * outstanding after the previous entry. Corrections of that time are
-	 * made gradually (entrytime.h).
-	 */
+	 * made gradually (entrytime.h). */
 	int64_t unslewed_before_ns;
 	struct machine_result *result;
 	struct machine_effects *effects;
 	struct freed *freed;
 	struct journal *journal; /* NULL if no journal is kept */
-	/*
-	 * If result->wait is MACHINE_WAIT_REMAP: the file that the command
-	 * waits for, because an earlier change of its extents is unfinished.
-	 */
+	/* If result->wait is MACHINE_WAIT_REMAP: the file that the command
+	 * waits for, because an earlier change of its extents is unfinished. */
 	uint64_t awaited_ino;
-	/*
-	 * The number of records of deleted files that this entry has removed.
-	 * apply_may_discard() counts and limits them.
-	 */
+	/* The number of records of deleted files that this entry has removed.
+	 * apply_may_discard() counts and limits them. */
 	uint32_t discard_count;
-	/*
-	 * If the command waits for room in a quota (MACHINE_WAIT_ROOM), these
+	/* If the command waits for room in a quota (MACHINE_WAIT_ROOM), these
 	 * name the full directory quota and the user with a full quota;
 	 * otherwise they are 0. Clients may have reserved room in these quotas
-	 * for their delegations. Those delegations must then end.
-	 */
+	 * for their delegations. Those delegations must then end. */
 	uint64_t awaited_quota;
 	uint64_t awaited_uid;
 	struct apply_overdraft overdraft;
 
-	/*
-	 * A BATCH is one log entry with several commands, its "parts"
+	/* A BATCH is one log entry with several commands, its "parts"
 	 * (batch.h). The next fields describe the part that is being applied.
-	 * They are 0 outside a batch.
-	 */
+	 * They are 0 outside a batch. */
 	uint32_t part; /* the part's number, from 0 */
-	/*
-	 * id of the directory delegation under which the client made the change
+	/* id of the directory delegation under which the client made the change
 	 */
 	uint64_t hold;
-	/*
-	 * If this command of the batch creates an inode, that inode gets this
-	 * number.
-	 */
+	/* If this command of the batch creates an inode, that inode gets this
+	 * number. */
 	uint64_t new_ino;
-	/*
-	 * True if the client has reserved room in the quotas for this command
-	 * in advance (reservations.h).
-	 */
+	/* True if the client has reserved room in the quotas for this command
+	 * in advance (reservations.h). */
 	bool is_prepaid;
 	/* For batch.c: the part's offset in the batch's data, memory for the
 	 * part's decoded command, and the function that runs a command. */
@@ -130,11 +111,9 @@ void apply_store(struct apply *a, const struct inode *inode);
  * (bounds.h). Returns HELD. */
 RFS_MUST_USE enum rfs_err apply_wait(struct apply *a, enum machine_wait wait);
 
-/*
- * Returns true if this entry may remove one more extent or extended attribute
+/* Returns true if this entry may remove one more extent or extended attribute
  * of a deleted file, and counts that removal. The limit keeps the work of one
- * entry small. Call it only if a->meta.bounded is set (bounds.h).
- */
+ * entry small. Call it only if a->meta.bounded is set (bounds.h). */
 #define APPLY_DISCARD_MAX 512u
 bool apply_may_discard(struct apply *a);
 
@@ -148,10 +127,8 @@ void apply_renamed(struct apply *a, uint64_t dir, struct bytes name);
 /* Put the inode's attributes into the command's result. */
 void apply_answer(struct apply *a, const struct inode *inode);
 
-/*
- * Tells compaction that extents were cut or added in this range. At most
- * lost_bytes of chunk data became unused by that.
- */
+/* Tells compaction that extents were cut or added in this range. At most
+ * lost_bytes of chunk data became unused by that. */
 void apply_reshaped(struct apply *a, struct machine_range range,
 		    uint64_t lost_bytes);
 

@@ -1,7 +1,5 @@
-/*
- * Applies a batch: one log entry with several commands, its "parts". Each part
- * runs as an ordinary command.
- */
+/* Applies a batch: one log entry with several commands, its "parts". Each part
+ * runs as an ordinary command. */
 #include "storaged/core/batch.h"
 
 #include "storaged/core/auth/acl.h"
@@ -40,11 +38,9 @@ void batch_put(struct writer *w, const struct batch_part *part)
 	writer_put(w, part->image.data, part->image.bytes);
 }
 
-/*
- * Returns true if the command may be part of a batch. A write whose data is cut
+/* Returns true if the command may be part of a batch. A write whose data is cut
  * into several chunks (slices) may not. It would need consecutive chunk ids,
- * but in a batch the next ids belong to the following commands.
- */
+ * but in a batch the next ids belong to the following commands. */
 bool batch_takes(const struct command *command)
 {
 	return op_has(command->op, OP_BATCHED) &&
@@ -72,10 +68,8 @@ static bool is_remote(const struct command *batch)
 	return batch->flags & COMMAND_HOLD_REMOTE;
 }
 
-/*
- * Returns true if a new inode may take the number `ino`. The number must belong
- * to the delegation `hold`, and must not be in use.
- */
+/* Returns true if a new inode may take the number `ino`. The number must belong
+ * to the delegation `hold`, and must not be in use. */
 static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 {
 	struct inode inode;
@@ -87,10 +81,8 @@ static bool is_free(struct apply *a, uint64_t hold, uint64_t ino)
 	       !(a->meta.bounded && has_remains(a->kv, ino));
 }
 
-/*
- * Returns true if the name does not exist in `dir`, or if the inode that it
- * names belongs to the delegation `hold`.
- */
+/* Returns true if the name does not exist in `dir`, or if the inode that it
+ * names belongs to the delegation `hold`. */
 static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 		      struct bytes name)
 {
@@ -101,11 +93,9 @@ static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 	       delegations_have(a->kv, hold, place.ino);
 }
 
-/*
- * Checks an extended-attribute command in a batch. SET_ACL must be used exactly
+/* Checks an extended-attribute command in a batch. SET_ACL must be used exactly
  * for the names of ACLs and file capabilities, and the file's type must allow
- * the attribute. Outside a batch, the proposing node checks both.
- */
+ * the attribute. Outside a batch, the proposing node checks both. */
 static bool takes_xattr(struct apply *a, const struct command *command)
 {
 	struct inode inode;
@@ -118,11 +108,9 @@ static bool takes_xattr(struct apply *a, const struct command *command)
 	       permissions_type_takes_xattr(inode.mode, command->name);
 }
 
-/*
- * Checks that one command of a batch is allowed under the delegation `hold`.
+/* Checks that one command of a batch is allowed under the delegation `hold`.
  * The command may touch only inodes of that delegation, because other sessions
- * would not notice a change of any other inode.
- */
+ * would not notice a change of any other inode. */
 static enum rfs_err check(struct apply *a, uint64_t hold,
 			  const struct command *command,
 			  const struct batch_part *part)
@@ -145,12 +133,10 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 			       : RFS_ERR_OK;
 }
 
-/*
- * Decides whether a->command, one command of a batch, may run. The batch is
+/* Decides whether a->command, one command of a batch, may run. The batch is
  * "late": it arrived after the cluster had taken its delegation away by force.
  * `late` is the record of that delegation. Returns HELD if the command must
- * wait, and HOLD_LOST if it is refused.
- */
+ * wait, and HOLD_LOST if it is refused. */
 static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 {
 	if (late->is_whole)
@@ -162,12 +148,10 @@ static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 						 : delegations_admit(a);
 }
 
-/*
- * Returns true if this command of a batch changes a file that no longer exists.
+/* Returns true if this command of a batch changes a file that no longer exists.
  * The client had unlinked the file and kept it open, and the file was freed
  * when the client's session ended. The command is skipped, because nobody could
- * see its effect.
- */
+ * see its effect. */
 static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
 {
 	struct inode inode;
@@ -177,12 +161,10 @@ static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
 	       inode_load(a->kv, a->command->ino, &inode) == RFS_ERR_NOENT;
 }
 
-/*
- * Decodes, checks and applies one command of a batch. If the cluster has
+/* Decodes, checks and applies one command of a batch. If the cluster has
  * already taken the batch's delegation away by force, `late` is the record of
  * that delegation; otherwise it is NULL. The functions below use `late` in the
- * same way.
- */
+ * same way. */
 static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 			     const struct batch_part *part)
 {
@@ -191,11 +173,9 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 	enum rfs_err err = command_decode(part->image.data, part->image.bytes,
 					  a->part_command);
 
-	/*
-	 * A decoding error VERSION is reported as INVALID. This node knows the
+	/* A decoding error VERSION is reported as INVALID. This node knows the
 	 * batch's format, and no command in a batch has a newer format than the
-	 * batch. So a command in an unknown format can only be malformed.
-	 */
+	 * batch. So a command in an unknown format can only be malformed. */
 	if (err == RFS_ERR_OK)
 		err = check(a, batch->target, a->part_command, part);
 	if (err != RFS_ERR_OK)
@@ -221,20 +201,16 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 	return err;
 }
 
-/*
- * A command in a batch fails with BUSY if it names chunk ids that are no longer
+/* A command in a batch fails with BUSY if it names chunk ids that are no longer
  * valid. Report that as NOT_STORED, because BUSY would tell the client that
- * nothing of the batch was applied.
- */
+ * nothing of the batch was applied. */
 static enum rfs_err translated(enum rfs_err err)
 {
 	return err == RFS_ERR_BUSY ? RFS_ERR_NOT_STORED : err;
 }
 
-/*
- * Records in the delegation that the first `parts` commands of this batch are
- * applied, so that a repeated batch skips them.
- */
+/* Records in the delegation that the first `parts` commands of this batch are
+ * applied, so that a repeated batch skips them. */
 static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
 {
 	const uint64_t done = command_parts_before(a->command) + parts;
@@ -248,22 +224,18 @@ static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
 	lapsed_save(a, late);
 }
 
-/*
- * A command of the batch has failed, so the delegation accepts no more
+/* A command of the batch has failed, so the delegation accepts no more
  * commands. The client has already told a program that this change succeeded,
  * and perhaps later changes that depend on it. The client's copy of the
- * directories is therefore wrong.
- */
+ * directories is therefore wrong. */
 static enum rfs_err give_up(struct apply *a, struct lapsed *late,
 			    enum rfs_err err)
 {
 	a->result->value = a->part;
 	if (late != NULL) {
-		/*
-		 * The client would try again after some errors, but this
+		/* The client would try again after some errors, but this
 		 * failure is final. So all errors except DQUOT and XDEV are
-		 * recorded as HOLD_LOST.
-		 */
+		 * recorded as HOLD_LOST. */
 		late->failure = err == RFS_ERR_DQUOT || err == RFS_ERR_XDEV
 					? err
 					: RFS_ERR_HOLD_LOST;
@@ -290,12 +262,10 @@ static enum rfs_err complete_parts(struct apply *a, struct lapsed *late,
 	return RFS_ERR_OK;
 }
 
-/*
- * Handles a batch that was sent again, and whose first `done_parts` commands
+/* Handles a batch that was sent again, and whose first `done_parts` commands
  * are applied already. The batch stopped there because its next command had to
  * wait (bounds.h). It now continues with that command. If no command is left,
- * the batch is complete.
- */
+ * the batch is complete. */
 static enum rfs_err resume(struct apply *a, uint64_t done_parts)
 {
 	struct batch_part part;
@@ -321,10 +291,8 @@ static enum rfs_err run_next(struct apply *a, struct lapsed *late,
 	struct batch_part part;
 	enum rfs_err err;
 
-	/*
-	 * The start of this batch is applied already. The client got no answer
-	 * and sent the batch again, perhaps under another sequence number.
-	 */
+	/* The start of this batch is applied already. The client got no answer
+	 * and sent the batch again, perhaps under another sequence number. */
 	if (before < done && a->part == 0)
 		return a->meta.bounded ? resume(a, done - before) : RFS_ERR_OK;
 	if (before > done)
@@ -369,12 +337,10 @@ static enum rfs_err run_late(struct apply *a)
 	if (!find_lapsed(a, &late))
 		return RFS_ERR_HOLD_LOST;
 	if (late.is_whole && a->part == 0 && late.failure == RFS_ERR_OK) {
-		/*
-		 * This batch arrives after its delegation was taken away. Other
+		/* This batch arrives after its delegation was taken away. Other
 		 * sessions may since have got delegations of the same inodes,
 		 * and may have unsent changes. They must return those
-		 * delegations before the batch is applied.
-		 */
+		 * delegations before the batch is applied. */
 		if (lapsed_is_spoiled(a, &late))
 			late.failure = RFS_ERR_HOLD_LOST;
 		else if (delegations_recall_within(a, late.number))
@@ -402,12 +368,10 @@ enum rfs_err batch_run(struct apply *a)
 		return RFS_ERR_PERM;
 	if (command->flags & COMMAND_HOLD_LATE)
 		return run_late(a);
-	/*
-	 * An empty batch with HOLD_END ends a delegation that the cluster has
+	/* An empty batch with HOLD_END ends a delegation that the cluster has
 	 * taken away by force. A batch normally must state how many commands
 	 * were sent before it. That number is not checked here, because after a
-	 * crash or lost changes the client may not know it.
-	 */
+	 * crash or lost changes the client may not know it. */
 	if (ends && command->data.bytes == 0 && find_lapsed(a, &late)) {
 		delegations_end(a, late.number);
 		lapsed_forget(a, late.number);

@@ -34,23 +34,19 @@
 
 #define BATCH_HEAD_BYTES 20u
 
-/*
- * Values for the field `seq` of a command inside a batch. Mounts before 0.16
+/* Values for the field `seq` of a command inside a batch. Mounts before 0.16
  * use FENCED for a change that relies on file locks of their session. If the
  * cluster has taken the delegation away by force, such a change is accepted
- * only from that same session.
- */
+ * only from that same session. */
 #define BATCH_SEQ_PLAIN	 1u
 #define BATCH_SEQ_FENCED 2u
 
 struct batch_part {
 	union {
 		uint64_t new_ino;
-		/*
-		 * Used only between a remote client and its node. A client may
+		/* Used only between a remote client and its node. A client may
 		 * send a command's data in advance, and then gets a signed
-		 * receipt. This is the signature from that receipt.
-		 */
+		 * receipt. This is the signature from that receipt. */
 		uint64_t signature;
 	};
 	int64_t ts_ns;
@@ -67,10 +63,8 @@ void batch_put(struct writer *w, const struct batch_part *part);
 /* Returns true if this command may be a part of a batch. */
 bool batch_takes(const struct command *command);
 
-/*
- * Applies one command of the batch a->command: the one at the offset a->part_at
- * in its data. Sets a->effects->next_part if more commands follow.
- */
+/* Applies one command of the batch a->command: the one at the offset a->part_at
+ * in its data. Sets a->effects->next_part if more commands follow. */
 enum rfs_err batch_run(struct apply *a);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Turns on the limits on the work of one log entry, and the stricter counting
- * of quotas (bounds.h).
- */
+/* Turns on the limits on the work of one log entry, and the stricter counting
+ * of quotas (bounds.h). */
 #include "storaged/core/bounds.h"
 
 #include "storaged/core/tree/quota.h"

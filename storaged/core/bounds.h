@@ -1,5 +1,4 @@
-/*
- * Rules that limit the work of one log entry, and the space that a quota's
+/* Rules that limit the work of one log entry, and the space that a quota's
  * files can take (F26 to F28). They apply from COMMAND_ADOPT_BOUNDS on, so that
  * earlier entries keep their results.
  *

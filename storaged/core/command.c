@@ -1,7 +1,5 @@
-/*
- * Checks, encodes and decodes log commands. op_table.c says which fields an op
- * has. The encoder and the decoder handle these fields in the same order.
- */
+/* Checks, encodes and decodes log commands. op_table.c says which fields an op
+ * has. The encoder and the decoder handle these fields in the same order. */
 #include "storaged/core/command.h"
 
 #include <string.h>
@@ -13,11 +11,9 @@
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/inode.h"
 
-/*
- * RENAME has two formats, which differ only in their version byte. Only the
+/* RENAME has two formats, which differ only in their version byte. Only the
  * newer one limits the depth of directories. A rename in the older format must
- * give the same result in a replay as when it was first applied.
- */
+ * give the same result in a replay as when it was first applied. */
 #define RENAME_VERSION_LIMITED COMMAND_VERSION_DEPTH
 
 /* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode
@@ -25,18 +21,14 @@
 #define MASKED_SHIFT 16u
 #define MASKED_MAX   0777u
 
-/*
- * A command of a user who is not root is encoded with a prefix: the byte
+/* A command of a user who is not root is encoded with a prefix: the byte
  * COMMAND_VERSION_USER, then the user. The command follows as it would be
  * encoded for root. USER_WRITES is the bit for command_user.writes in that
- * prefix.
- */
+ * prefix. */
 #define USER_WRITES 1u
 
-/*
- * The number of COMMAND_CATALOG operations (enum catalog_op) that exist in the
- * format COMMAND_VERSION_OBJECTS.
- */
+/* The number of COMMAND_CATALOG operations (enum catalog_op) that exist in the
+ * format COMMAND_VERSION_OBJECTS. */
 #define CATALOG_OPS_FIRST 10u
 
 enum content_kind {
@@ -66,11 +58,9 @@ static bool turns_time(const struct command *command)
 		!filetime_order_in_band(&order, 0));
 }
 
-/*
- * Features that were added to an op later have a newer format version. A
+/* Features that were added to an op later have a newer format version. A
  * command that uses such a feature gets that version. A node that does not know
- * the feature then stops, instead of misreading the command.
- */
+ * the feature then stops, instead of misreading the command. */
 uint8_t command_version(const struct command *command)
 {
 	const uint32_t moves = COMMAND_COLLAPSE | COMMAND_INSERT;
@@ -447,8 +437,7 @@ static enum rfs_err check_compact(const struct command *command)
 	return check_content(command);
 }
 
-/*
- * Checks the numeric fields of a RELOCATE, a command of compaction. Compaction
+/* Checks the numeric fields of a RELOCATE, a command of compaction. Compaction
  * works on file ranges of up to a chunk's size, and the command may cover one
  * such range and its neighbours.
  *
@@ -493,10 +482,8 @@ static enum rfs_err check_relocate(const struct command *command)
 	return check_content(command);
 }
 
-/*
- * Checks the list of ranges of a WRITE_RANGES. The data may still be missing,
- * because a node checks a command before it adds the data.
- */
+/* Checks the list of ranges of a WRITE_RANGES. The data may still be missing,
+ * because a node checks a command before it adds the data. */
 static enum rfs_err check_ranges(const struct command *command)
 {
 	const struct bytes image = command->ranges;
@@ -1017,10 +1004,8 @@ static void read_user(struct reader *r, struct command_user *user)
 
 	user->writes = bits & USER_WRITES;
 	user->groups = read_view(r, reader_u16le(r));
-	/*
-	 * Refuse a prefix for root, and unknown bits. Each command must have
-	 * exactly one encoding.
-	 */
+	/* Refuse a prefix for root, and unknown bits. Each command must have
+	 * exactly one encoding. */
 	if (user->uid == 0 || (bits & ~USER_WRITES))
 		r->bad = true;
 }
@@ -1070,10 +1055,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 		command->note = read_view(&r, reader_u16le(&r));
 	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))
 		split_mode(command);
-	/*
-	 * Refuse trailing bytes, and a format other than the one that the
-	 * encoder would choose. Each command must have exactly one encoding.
-	 */
+	/* Refuse trailing bytes, and a format other than the one that the
+	 * encoder would choose. Each command must have exactly one encoding. */
 	if (r.bad || reader_left(&r) != 0 || command_version(command) != version)
 		return RFS_ERR_INVALID;
 	return command_check(command);

@@ -1,5 +1,4 @@
-/*
- * Commands: the changes of the file system, each of which is one log entry.
+/* Commands: the changes of the file system, each of which is one log entry.
  *
  * A node fills a struct command, checks it, encodes it and proposes the encoded
  * bytes, the "image". machine_apply() decodes the image on every node. The
@@ -43,10 +42,8 @@
 #define COMMAND_CLIENT_NAME_MAX	 31u
 #define COMMAND_RIGHTS_MAX	 512u
 
-/*
- * The newest format of commands that this release knows. A node stops when it
- * must apply a command in a newer format.
- */
+/* The newest format of commands that this release knows. A node stops when it
+ * must apply a command in a newer format. */
 #define COMMAND_VERSION 31u
 
 /* Each COMMAND_VERSION_X is the format that introduced a feature. A comment
@@ -71,16 +68,13 @@
 #define COMMAND_VERSION_QUOTA	  8u
 #define COMMAND_VERSION_HOLDS	  9u
 #define COMMAND_VERSION_ACL	  10u
-/*
- * This format added snapshots, and the period for which past states are kept.
+/* This format added snapshots, and the period for which past states are kept.
  */
 #define COMMAND_VERSION_HISTORY	  11u
 #define COMMAND_VERSION_FILETIME  12u /* SHIFT_TIME */
 #define COMMAND_VERSION_STEER	  15u /* STEER_TIME */
-/*
- * This format added the field command.prunes. A command with that field set is
- * encoded as this version byte, followed by the command's ordinary encoding.
- */
+/* This format added the field command.prunes. A command with that field set is
+ * encoded as this version byte, followed by the command's ordinary encoding. */
 #define COMMAND_VERSION_PRUNES 13u
 #define COMMAND_VERSION_LEASED	    14u /* HOLD_LEASED */
 #define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED; flag HOLD_REMOTE */
@@ -96,8 +90,7 @@
 #define COMMAND_VERSION_RESERVE	    16u /* HOLD_RESERVING, RESERVE */
 #define COMMAND_VERSION_INVITE	    17u /* INVITE, REDEEM, REVOKE */
 #define COMMAND_VERSION_OBJECTS	    18u /* CATALOG, OBJECT */
-/*
- * This format added REHASH, and OBJECT with the flags COMMAND_OBJECT_SCRUBBED.
+/* This format added REHASH, and OBJECT with the flags COMMAND_OBJECT_SCRUBBED.
  */
 #define COMMAND_VERSION_COPIES 19u
 #define COMMAND_OBJECT_SCRUBBED	 6u
@@ -119,47 +112,37 @@
 #define COMMAND_VERSION_CLAIMS	27u
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
-/*
- * From this format on, members may have roles, such as witness. No op needs
+/* From this format on, members may have roles, such as witness. No op needs
  * this format. It occurs only in the NOOP that switches the cluster to this
- * format.
- */
+ * format. */
 #define COMMAND_VERSION_ROLES	  29u
 #define COMMAND_VERSION_GUARDS	  30u /* HOLD_GUARDING, ADMIT_REMOVALS */
 #define COMMAND_VERSION_TIMES	  30u /* command.keeps_times, HOLD_TIMED */
 /* This format added DEFAULT_WINDOW, FORGET and THIN_WINDOW. */
 #define COMMAND_VERSION_DEFAULT_WINDOW 31u
 
-/*
- * The most items in one THIN_WINDOW, and the bytes of each item. An item
+/* The most items in one THIN_WINDOW, and the bytes of each item. An item
  * removes one kept past state. It has three timestamps: of that state and of
- * its two neighbours.
- */
+ * its two neighbours. */
 #define COMMAND_THINNED_MAX 256u
 #define COMMAND_THINNED_BYTES ((size_t)24)
 
-/*
- * Long file data inside a log entry is cut into slices of this size, and each
+/* Long file data inside a log entry is cut into slices of this size, and each
  * slice becomes a separate chunk. The reason is that a read must verify the
- * hash of a whole chunk if that chunk shares a file (a pack) with others.
- */
+ * hash of a whole chunk if that chunk shares a file (a pack) with others. */
 #define COMMAND_SLICE_BYTES ((size_t)64 * 1024)
 #define COMMAND_SLICES_MAX  16u
 #define COMMAND_VERSION_STORED	  28u /* BATCH with HOLD_STORED */
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
-/*
- * The most files in one COMMAND_NOTES, and the most sessions in one
- * COMMAND_CALL_SESSIONS.
- */
+/* The most files in one COMMAND_NOTES, and the most sessions in one
+ * COMMAND_CALL_SESSIONS. */
 #define COMMAND_NOTES_MAX      256u
 
-/*
- * The most inodes in one ACCESSED, and the bytes of each item. An item has an
+/* The most inodes in one ACCESSED, and the bytes of each item. An item has an
  * inode's number and version. From format COMMAND_VERSION_READ_TIMES on, each
  * item may also have the time of the read. A list with times always has an odd
- * number of items, so that its length tells the two forms apart.
- */
+ * number of items, so that its length tells the two forms apart. */
 #define COMMAND_ACCESSED_MAX   60u
 #define COMMAND_ACCESSED_BYTES 16u
 #define COMMAND_ACCESSED_TIMED_BYTES 24u
@@ -183,22 +166,18 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 #define COMMAND_KEEPALIVE_BYTES	   16u
 #define COMMAND_VERSION_KEEP_ALIVE 23u
 
-/*
- * This format added two kinds of STEER_TIME command (common/filetime.h). One
+/* This format added two kinds of STEER_TIME command (common/filetime.h). One
  * changes the rate of cluster time at once (FILETIME_TURN). The other sets a
  * large correction of that rate, outside the normal range that filetime.h calls
- * band 0.
- */
+ * band 0. */
 #define COMMAND_VERSION_TURN 23u
 
 /* The most supplementary groups of a user that a command carries. */
 #define COMMAND_GROUPS_MAX 1024u
 
-/*
- * The most bytes of data in a BATCH. This keeps the log entry below 1 MiB, the
+/* The most bytes of data in a BATCH. This keeps the log entry below 1 MiB, the
  * space that raftd's log holds in reserve. A BATCH above
- * COMMAND_INLINE_MAX_BYTES is called long.
- */
+ * COMMAND_INLINE_MAX_BYTES is called long. */
 #define COMMAND_BATCH_MAX_BYTES (1000u * 1024u)
 
 /* No encoded command is larger than this. */
@@ -211,34 +190,26 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
  * their name concern delegations. */
 enum command_op {
 	COMMAND_NOOP = 0, /* no session, no seq */
-	/*
-	 * Frees deleted files that wait for their cleanup (orphans.h). One REAP
-	 * does as much of that work as several NOOPs.
-	 */
+	/* Frees deleted files that wait for their cleanup (orphans.h). One REAP
+	 * does as much of that work as several NOOPs. */
 	COMMAND_REAP = 201,
 
-	/*
-	 * [lease_ns, node, name: a label for people] Open a client's session,
+	/* [lease_ns, node, name: a label for people] Open a client's session,
 	 * which expires unless it is renewed within lease_ns -> value = the
-	 * session's id. No session, no seq.
-	 */
+	 * session's id. No session, no seq. */
 	COMMAND_OPEN_SESSION = 1,
 	COMMAND_RENEW_SESSION = 2, /* [] no seq */
 	COMMAND_CLOSE_SESSION = 3, /* [] no seq */
-	/*
-	 * [target] End the session `target`, or every session if target is 0. A
+	/* [target] End the session `target`, or every session if target is 0. A
 	 * session ends only if it has timed out by the entry's timestamp. No
-	 * session, no seq.
-	 */
+	 * session, no seq. */
 	COMMAND_EXPIRE_SESSIONS = 4,
 	/* [node, length: number of ids] Give the node a range of consecutive
 	 * chunk ids -> value = the first id. No session, no seq. */
 	COMMAND_GRANT = 5,
-	/*
-	 * [target: first id of the range] End a range of chunk ids that GRANT
+	/* [target: first id of the range] End a range of chunk ids that GRANT
 	 * gave to a node. The range's unused ids become invalid for later
-	 * entries. No session, no seq.
-	 */
+	 * entries. No session, no seq. */
 	COMMAND_EXPIRE_GRANT = 6,
 
 	/* Ops on names. `ino` is the parent directory, and result.attr
@@ -267,10 +238,8 @@ enum command_op {
 	COMMAND_WRITE = 39,
 	COMMAND_SETXATTR = 40,	  /* [ino name data flags: XCREATE XREPLACE] */
 	COMMAND_REMOVEXATTR = 41, /* [ino name] */
-	/*
-	 * [ino] Pin an open inode, so that it is kept even without a name. Pins
-	 * are counted per session. RELEASE drops one pin.
-	 */
+	/* [ino] Pin an open inode, so that it is kept even without a name. Pins
+	 * are counted per session. RELEASE drops one pin. */
 	COMMAND_OPEN = 42,
 	COMMAND_RELEASE = 43,	  /* [ino] */
 	COMMAND_FALLOCATE = 44,	  /* [ino offset length flags: KEEP_SIZE PUNCH
@@ -281,25 +250,19 @@ enum command_op {
 	 * too. */
 	COMMAND_PUT = 45,
 
-	/*
-	 * The next two ops serve sessions that open files without telling the
+	/* The next two ops serve sessions that open files without telling the
 	 * cluster. Only when an open file loses its last name does such a
 	 * session send OPEN (a "pin"), so that the cluster keeps the file
-	 * (orphan_acks.h).
-	 */
-	/*
-	 * [target: log index] The client confirms that it has seen all removals
+	 * (orphan_acks.h). */
+	/* [target: log index] The client confirms that it has seen all removals
 	 * of files up to this index. It has already sent OPEN (a pin) for each
 	 * of those files that it still has open. No seq. INVALID: the index is
-	 * not applied yet, or OPEN_KEEPER did not open the session.
-	 */
+	 * not applied yet, or OPEN_KEEPER did not open the session. */
 	COMMAND_SETTLE = 46,
-	/*
-	 * Open a session, with the fields of OPEN_SESSION. The client of such a
+	/* Open a session, with the fields of OPEN_SESSION. The client of such a
 	 * session does not tell the cluster each time that it opens a file. It
 	 * pins an open file only when the file loses its last name, and then
-	 * sends SETTLE.
-	 */
+	 * sends SETTLE. */
 	COMMAND_OPEN_KEEPER = 47,
 
 	/* [target: a directory, or with QUOTA_USER a uid; size_bytes and
@@ -307,8 +270,7 @@ enum command_op {
 	 * QUOTA_USER QUOTA_CLEAR QUOTA_KEEP_BYTES QUOTA_KEEP_FILES] A KEEP flag
 	 * leaves that limit unchanged. See quota.h. No session, no seq. */
 	COMMAND_SET_QUOTA = 48,
-	/*
-	 * [] END_SESSION ends the command's own session. END_OVERDUE ends all
+	/* [] END_SESSION ends the command's own session. END_OVERDUE ends all
 	 * sessions that have timed out. Unlike CLOSE_SESSION and
 	 * EXPIRE_SESSIONS, both leave the cleanup to later entries -> value =
 	 * how many sessions ended. If that is SESSIONS_OVERDUE_MAX, more may
@@ -316,21 +278,16 @@ enum command_op {
 	 */
 	COMMAND_END_SESSION = 49,
 	COMMAND_END_OVERDUE = 50,
-	/*
-	 * [target: a session, or 0 for all] End sessions that have timed out,
+	/* [target: a session, or 0 for all] End sessions that have timed out,
 	 * like END_OVERDUE. If a session was opened by OPEN_KEEPER, the answers
 	 * to its commands are kept, so that its client can still learn them
-	 * (expired.h). No session, no seq.
-	 */
+	 * (expired.h). No session, no seq. */
 	COMMAND_EXPIRE_KEEPING = 160,
-	/*
-	 * End sessions that have timed out, like EXPIRE_KEEPING. In addition,
+	/* End sessions that have timed out, like EXPIRE_KEEPING. In addition,
 	 * the client may later get an ended session's file locks back in a new
-	 * session, unless somebody else has taken them (lock_claims.h).
-	 */
+	 * session, unless somebody else has taken them (lock_claims.h). */
 	COMMAND_EXPIRE_CLAIMING = 216,
-	/*
-	 * [data: sessions, each with a log index] Keep many sessions alive in
+	/* [data: sessions, each with a log index] Keep many sessions alive in
 	 * one entry. An item with index 0 acts as RENEW_SESSION, and any other
 	 * as SETTLE -> value = how many items were refused. No session, no seq.
 	 */
@@ -338,84 +295,66 @@ enum command_op {
 	/* [data: random bytes] Set the cluster's secret (secret.h). No session,
 	 * no seq. */
 	COMMAND_SECRET = 52,
-	/*
-	 * [target: an epoch of the clock, offset: the wanted shift in ns,
+	/* [target: an epoch of the clock, offset: the wanted shift in ns,
 	 * signed, flags: STEP_BACK] Set the "shift", which converts log
 	 * timestamps to the time that users see (common/filetime.h). The
 	 * proposer has measured that shift in the epoch (leader's term)
 	 * `target`. If the entry is in another epoch, the answer is STALE. No
-	 * session, no seq.
-	 */
+	 * session, no seq. */
 	COMMAND_SHIFT_TIME = 53,
-	/*
-	 * [target: the epoch, as for SHIFT_TIME; data: from
+	/* [target: the epoch, as for SHIFT_TIME; data: from
 	 * filetime_order_encode()] Adjust the offset or the rate of the time
 	 * that users see. filetime_steer() says when the answer is STALE or
-	 * BUSY. No session, no seq.
-	 */
+	 * BUSY. No session, no seq. */
 	COMMAND_STEER_TIME = 120,
 
-	/*
-	 * [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
+	/* [ino offset content set_mask mode uid gid atime_ns mtime_ns flags:
 	 * KILLPRIV] A WRITE and then a SETATTR, in one step. It serves a
 	 * program that writes a file and then sets its attributes. The size
-	 * cannot be set.
-	 */
+	 * cannot be set. */
 	COMMAND_WRITE_SET = 56,
-	/*
-	 * [ino offset content ranges mtime_ns flags: APPEND KILLPRIV] WRITE to
+	/* [ino offset content ranges mtime_ns flags: APPEND KILLPRIV] WRITE to
 	 * several places. The content is one chunk with the data of all ranges,
 	 * end to end. Without ranges, the content is written at `offset`.
 	 * mtime_ns is the time of the program's write. The file gets that time
 	 * if the session has the exclusive right to it (HOLD_FILE). LIMIT: the
-	 * ranges replace too many extents; write them one by one.
-	 */
+	 * ranges replace too many extents; write them one by one. */
 	COMMAND_WRITE_RANGES = 86,
 
-	/*
-	 * Cluster-wide file locks (locks.h). `data` is an encoded table of
+	/* Cluster-wide file locks (locks.h). `data` is an encoded table of
 	 * common/locktable.h; the sessions in it are ignored. These ops get
 	 * BUSY if another session has the right to manage the file's locks
 	 * alone (a lock delegation). The cluster then asks that session to
-	 * return the right.
-	 */
-	/*
-	 * [ino flags: one of RELEASE CANCEL WAIT, data: one lock] Take or
+	 * return the right. */
+	/* [ino flags: one of RELEASE CANCEL WAIT, data: one lock] Take or
 	 * release a lock -> value = 0 if the lock is granted, or else a
 	 * "ticket" that identifies the waiting request. With CANCEL, value says
 	 * whether the request was still waiting. Errors: LOCKED, DEADLOCK,
-	 * NO_LOCKS.
-	 */
+	 * NO_LOCKS. */
 	COMMAND_LOCK = 60,
 	/* [ino] Take a lock delegation: the session decides alone about this
 	 * file's locks until LOCK_RETURN. LOCKED: other sessions have locks. */
 	COMMAND_LOCK_BORROW = 61,
-	/*
-	 * [ino data: all locks] End a lock delegation, and hand the file's
+	/* [ino data: all locks] End a lock delegation, and hand the file's
 	 * locks back to the cluster. Each waiting request gets an id
 	 * ("ticket"): (entry's index << LOCKS_TICKET_BITS) plus its position in
-	 * `data`, from 1.
-	 */
+	 * `data`, from 1. */
 	COMMAND_LOCK_RETURN = 62,
-	/*
-	 * [ino data: locks, flags: LOCK_BORROWS] Replace the session's locks on
+	/* [ino data: locks, flags: LOCK_BORROWS] Replace the session's locks on
 	 * the file with these. The session loses its waiting requests and its
 	 * lock delegation. With the flag, it takes the lock delegation if no
 	 * other session wants the locks -> value = 1 if it did. Errors: LOCKED;
 	 * NOENT if the cluster's record of the file's locks did not mention the
-	 * session.
-	 */
+	 * session. */
 	COMMAND_LOCK_RESET = 63,
 	/* [ino target: an expired session of this client, data: its locks,
 	 * flags: LOCK_UNTOUCHED] Give these locks to the command's session
 	 * (lock_claims.h). No seq. LOCKED: the locks are lost. */
 	COMMAND_LOCK_RECLAIM = 217,
 
-	/*
-	 * The next ops manage directory delegations (delegations.h). A
+	/* The next ops manage directory delegations (delegations.h). A
 	 * delegation, or "hold", is a session's exclusive right to change some
-	 * directories and their files locally.
-	 */
+	 * directories and their files locally. */
 	/* [ino: a directory, target: the delegation to add it to, or 0 for a
 	 * new one, offset: only names after this cookie, hold_traits] -> value
 	 * = the cookie for the next HOLD, or 0 if all names are taken. A new
@@ -430,21 +369,16 @@ enum command_op {
 	/* [target: delegation, length] Add `length` new inode numbers to the
 	 * delegation -> value = the first number. HOLD_LOST */
 	COMMAND_HOLD_NUMBERS = 71,
-	/*
-	 * [target: delegation, offset: how many commands its earlier batches
+	/* [target: delegation, offset: how many commands its earlier batches
 	 * had, data: commands (batch.h), flags: HOLD_END] Apply the changes
 	 * that a client made under the delegation, in order and each once. The
 	 * first command that fails ends the delegation -> value = how many
-	 * commands were applied. Error: HOLD_LOST.
-	 */
+	 * commands were applied. Error: HOLD_LOST. */
 	COMMAND_BATCH = 72,
-	/*
-	 * [target: an inode, or 0 for all] Ask the session that has a
-	 * delegation of the inode to return it. No session, no seq.
-	 */
+	/* [target: an inode, or 0 for all] Ask the session that has a
+	 * delegation of the inode to return it. No session, no seq. */
 	COMMAND_HOLD_RECALL = 73,
-	/*
-	 * [] Let users delete files when the cluster is full. No session, no
+	/* [] Let users delete files when the cluster is full. No session, no
 	 * seq.
 	 *
 	 * When the cluster has taken a delegation away by force, its client may
@@ -461,29 +395,21 @@ enum command_op {
 	 * reservations. DQUOT HOLD_LOST */
 	COMMAND_RESERVE = 79,
 
-	/*
-	 * The next ops manage leases: a session's right to cache inodes
+	/* The next ops manage leases: a session's right to cache inodes
 	 * (leases.h). `data` lists ranges of inode numbers; see
-	 * command_check_runs().
-	 */
-	/*
-	 * [data] Add these inodes to the session's lease. An inode is skipped
+	 * command_check_runs(). */
+	/* [data] Add these inodes to the session's lease. An inode is skipped
 	 * if it does not exist, or if another session has a delegation of it.
-	 * Error: LIMIT.
-	 */
+	 * Error: LIMIT. */
 	COMMAND_LEASE = 75,
 	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END HOLD_FILES] */
-	/*
-	 * [ino] Add a regular file to the session's file delegation, its
+	/* [ino] Add a regular file to the session's file delegation, its
 	 * exclusive right to single files. Errors: LIMIT; LOCKED if the cluster
-	 * has asked the session to return that delegation.
-	 */
+	 * has asked the session to return that delegation. */
 	COMMAND_HOLD_FILE = 85,
-	/*
-	 * [offset: a log index] End leases by force. This affects each lease
+	/* [offset: a log index] End leases by force. This affects each lease
 	 * whose session was asked to return it at or before this index -> value
-	 * = how many ended. No session, no seq.
-	 */
+	 * = how many ended. No session, no seq. */
 	COMMAND_LEASE_BREAK = 77,
 
 	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] Set
@@ -500,53 +426,39 @@ enum command_op {
 	 * `size_bytes` on -> value = bytes shared, perhaps fewer than
 	 * `length`. */
 	COMMAND_COPY = 82,
-	/*
-	 * [data: a list of common/clone_list.h] Copy many inodes from a past
+	/* [data: a list of common/clone_list.h] Copy many inodes from a past
 	 * state into the present tree (clone.h) -> value = the first new inode
-	 * and the number of copies, packed by clone_list_pack().
-	 */
+	 * and the number of copies, packed by clone_list_pack(). */
 	COMMAND_CLONE = 190,
 	/* [data: for each inode its number and version, both u64] Update the
 	 * access times of inodes that were read. */
 	COMMAND_ACCESSED = 83,
-	/*
-	 * Add new inode numbers to a delegation, like HOLD_NUMBERS, but for a
+	/* Add new inode numbers to a delegation, like HOLD_NUMBERS, but for a
 	 * remote client. Its batches may use each number only once (batch.h).
 	 */
 	COMMAND_HOLD_UNUSED = 84,
 
-	/*
-	 * The next ops manage kept past states of the tree, called moments
+	/* The next ops manage kept past states of the tree, called moments
 	 * (history.h). A moment is a named snapshot, or one step of the
 	 * "window": the recent period for which states are kept. A user who is
-	 * not root gets PERM.
-	 */
-	/*
-	 * [name, offset: a log index] Take a named snapshot. Clients must first
+	 * not root gets PERM. */
+	/* [name, offset: a log index] Take a named snapshot. Clients must first
 	 * return the delegations that they got up to this index, because they
-	 * may have unsent changes. Errors: EXIST, FULL.
-	 */
+	 * may have unsent changes. Errors: EXIST, FULL. */
 	COMMAND_SNAPSHOT = 100,
 	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
-	/*
-	 * [length: a period in ns, or 0 for none; offset: a step in ns] Keep
+	/* [length: a period in ns, or 0 for none; offset: a step in ns] Keep
 	 * past states of the tree for this period (the window), one for each
-	 * step. Error: RANGE.
-	 */
+	 * step. Error: RANGE. */
 	COMMAND_SET_WINDOW = 102,
-	/*
-	 * Set the period for which past states are kept, like SET_WINDOW, but
+	/* Set the period for which past states are kept, like SET_WINDOW, but
 	 * mark it as the cluster's default setting. With the default setting,
-	 * THIN_WINDOW may drop states before the period is over.
-	 */
+	 * THIN_WINDOW may drop states before the period is over. */
 	COMMAND_DEFAULT_WINDOW = 221,
-	/*
-	 * [] Drop all past states that are kept because of SET_WINDOW or
-	 * DEFAULT_WINDOW. The period of kept states begins again now.
-	 */
+	/* [] Drop all past states that are kept because of SET_WINDOW or
+	 * DEFAULT_WINDOW. The period of kept states begins again now. */
 	COMMAND_FORGET = 222,
-	/*
-	 * [offset: a timestamp; data: a list of items] Drop kept past states
+	/* [offset: a timestamp; data: a list of items] Drop kept past states
 	 * early -> value = how many items were done. No session, no seq.
 	 *
 	 * An item has three timestamps: of the previous state, of the state to
@@ -557,88 +469,64 @@ enum command_op {
 	 * keeping states.
 	 */
 	COMMAND_THIN_WINDOW = 223,
-	/*
-	 * [target: the owner's uid, 0 for root; lease_ns: the lifetime; offset:
+	/* [target: the owner's uid, 0 for root; lease_ns: the lifetime; offset:
 	 * as for SNAPSHOT] Make an undo point: a temporary snapshot by which a
 	 * restore can be undone. Any user may do so -> value = target. Errors:
 	 * FULL, RANGE, NOENT. With `name`, make that existing undo point live
-	 * at least lease_ns from now; this may give PERM.
-	 */
+	 * at least lease_ns from now; this may give PERM. */
 	COMMAND_UNDO_POINT = 105,
 
-	/*
-	 * [target: a file's extent map, offset, sources: ranges of old chunks,
+	/* [target: a file's extent map, offset, sources: ranges of old chunks,
 	 * content: one chunk with a copy of those ranges, end to end] Point the
 	 * file's extents at the copy, so that old chunks can be freed
 	 * (compact.h) -> value = bytes of the file that use the copy now. No
-	 * session, no seq.
-	 */
+	 * session, no seq. */
 	COMMAND_COMPACT = 110,
-	/*
-	 * [target: a file's extent map, offset, length, command_after_ns(),
+	/* [target: a file's extent map, offset, length, command_after_ns(),
 	 * sources: ranges of old chunks, sorted by chunk and chunk_offset,
 	 * content: one chunk with a copy of those ranges] Point the file's
 	 * extents at the copy, like COMPACT. This op also changes the extents
 	 * that only snapshots or other past states use (relocate.h) -> value =
-	 * the copy's size, if any extent uses it. No session, no seq.
-	 */
+	 * the copy's size, if any extent uses it. No session, no seq. */
 	COMMAND_RELOCATE = 180,
-	/*
-	 * [] From this entry on, the work of each entry is limited, and quotas
-	 * count more metadata (bounds.h). No session, no seq.
-	 */
+	/* [] From this entry on, the work of each entry is limited, and quotas
+	 * count more metadata (bounds.h). No session, no seq. */
 	COMMAND_ADOPT_BOUNDS = 115,
 
-	/*
-	 * [] From this entry on, the date of a snapshot or other kept state is
+	/* [] From this entry on, the date of a snapshot or other kept state is
 	 * the time that users see. Before, it is the log entry's internal
-	 * timestamp. No session, no seq.
-	 */
+	 * timestamp. No session, no seq. */
 	COMMAND_DATE_MOMENTS = 125,
-	/*
-	 * [] From this entry on, snapshots and other kept past states include
+	/* [] From this entry on, snapshots and other kept past states include
 	 * the limits of directory quotas. The op also does what DATE_MOMENTS
-	 * does. No session, no seq.
-	 */
+	 * does. No session, no seq. */
 	COMMAND_KEEP_QUOTAS = 195,
 
-	/*
-	 * The next ops let hosts join as nodes or remote clients, and remove
-	 * clients (invitations.h). No session, no seq.
-	 */
-	/*
-	 * [name: a client's name, or empty to invite a node; data: the
+	/* The next ops let hosts join as nodes or remote clients, and remove
+	 * clients (invitations.h). No session, no seq. */
+	/* [name: a client's name, or empty to invite a node; data: the
 	 * invitation's key, then a client's rights; lease_ns: the invitation's
 	 * lifetime] Make an invitation, with which one host can join. Errors:
-	 * EXIST, FULL.
-	 */
+	 * EXIST, FULL. */
 	COMMAND_INVITE = 130,
-	/*
-	 * [data: the invitation's key, then the host's key; node: the new
+	/* [data: the invitation's key, then the host's key; node: the new
 	 * node's id, or 0 for a client] Use up an invitation for the host that
-	 * joins. Errors: NOENT, STALE, DENIED, EXIST.
-	 */
+	 * joins. Errors: NOENT, STALE, DENIED, EXIST. */
 	COMMAND_REDEEM = 131,
-	/*
-	 * [name: a client's name, or empty; target: a log index] With a name,
+	/* [name: a client's name, or empty; target: a log index] With a name,
 	 * remove that client. Without a name, expire all unused invitations for
 	 * nodes. A client or invitation that was made after the index is left
-	 * alone -> value = how many were revoked.
-	 */
+	 * alone -> value = how many were revoked. */
 	COMMAND_REVOKE = 132,
-	/*
-	 * [as INVITE; target: the log index that its proposer had applied] Make
+	/* [as INVITE; target: the log index that its proposer had applied] Make
 	 * an invitation. Unlike INVITE, this op limits only the number of open
 	 * invitations (FULL). If the table has no free record, the oldest used
 	 * or expired invitation is erased. BUSY: too many invitations were made
-	 * after `target`. Also: EXIST.
-	 */
+	 * after `target`. Also: EXIST. */
 	COMMAND_INVITE_EVICTING = 133,
 
-	/*
-	 * These two ops change the records of what is in the object store
-	 * (objects/commands.h). No session, no seq.
-	 */
+	/* These two ops change the records of what is in the object store
+	 * (objects/commands.h). No session, no seq. */
 	COMMAND_CATALOG = 140,
 	COMMAND_OBJECT = 141,
 
@@ -647,40 +535,31 @@ enum command_op {
 	 * neither hash. */
 	COMMAND_REHASH = 150,
 
-	/*
-	 * [ino: a directory, name: the host, target: 0 or a token] With target
+	/* [ino: a directory, name: the host, target: 0 or a token] With target
 	 * 0, make the session's mount the only owner of the directory
 	 * (owners.h). With a token, confirm that the mount is still the owner
 	 * -> value = the token, which identifies this ownership. No seq.
 	 * Errors: NOT_OWNER; LOCKED, with value = the timestamp at which the
 	 * owner last renewed its session; STALE if the owner has a newer
-	 * session.
-	 */
+	 * session. */
 	COMMAND_OWN = 170,
 
-	/*
-	 * The next ops record which clients and processes use files (notes.h,
+	/* The next ops record which clients and processes use files (notes.h,
 	 * profiles.h). These descriptions are only for people to read. No seq.
 	 */
-	/*
-	 * [data: for each file its inode u64, a length u32 and its note;
+	/* [data: for each file its inode u64, a length u32 and its note;
 	 * target: the CALL_SESSIONS that this answers, or 0] Store notes, in
 	 * which a client describes who has a file open or locked. The op also
-	 * renews the session.
-	 */
+	 * renews the session. */
 	COMMAND_NOTES = 210,
-	/*
-	 * [data: sessions] Ask these sessions to describe their open and locked
-	 * files in a NOTES (a "roll call"). No session.
-	 */
+	/* [data: sessions] Ask these sessions to describe their open and locked
+	 * files in a NOTES (a "roll call"). No session. */
 	COMMAND_CALL_SESSIONS = 211,
-	/*
-	 * [target: a session, offset: the timestamp of its last renewal, or 0
+	/* [target: a session, offset: the timestamp of its last renewal, or 0
 	 * for any] End the session, and ban its client for ever -> value = 1 if
 	 * the session had a directory delegation. No session. NOENT; STALE: the
 	 * session was renewed after `offset`; EXIST: the client is banned
-	 * already.
-	 */
+	 * already. */
 	COMMAND_FENCE = 212,
 };
 
@@ -709,10 +588,8 @@ enum command_op {
 #define COMMAND_LOCK_WAIT     (1u << 2)
 /* LOCK_RESET: also take the file's lock delegation, if possible. */
 #define COMMAND_LOCK_BORROWS  (1u << 0)
-/*
- * LOCK_RECLAIM: fail if anybody has taken any lock on the file since the old
- * session expired.
- */
+/* LOCK_RECLAIM: fail if anybody has taken any lock on the file since the old
+ * session expired. */
 #define COMMAND_LOCK_UNTOUCHED (1u << 0)
 /* BATCH: end the delegation after the last part. */
 #define COMMAND_HOLD_END      (1u << 0)
@@ -721,18 +598,14 @@ enum command_op {
 #define COMMAND_STEP_BACK	 (1u << 0)
 /* BATCH: it comes from a remote client, which is not trusted. */
 #define COMMAND_HOLD_REMOTE	 (1u << 4)
-/*
- * BATCH: the cluster took the client's delegation away by force before this
- * batch arrived (lapsed.h).
- */
+/* BATCH: the cluster took the client's delegation away by force before this
+ * batch arrived (lapsed.h). */
 #define COMMAND_HOLD_LATE   (1u << 5)
 /* BATCH: its commands may change extended attributes. */
 #define COMMAND_HOLD_XATTRS (1u << 6)
-/*
- * BATCH: normally a command that fails ends the delegation. With this flag, the
+/* BATCH: normally a command that fails ends the delegation. With this flag, the
  * delegation stays if the command fails because it names an expired chunk id.
- * The client may then send that command again.
- */
+ * The client may then send that command again. */
 #define COMMAND_HOLD_STORED (1u << 7)
 /* For WRITE, WRITE_SET, WRITE_RANGES and BATCH: the command may exceed quotas
  * (overdraft.h). Only a node sets these flags. */
@@ -757,63 +630,47 @@ enum command_op {
 #define COMMAND_SET_MTIME_NOW (1u << 8)
 #define COMMAND_SET_ALL	      0x1bfu
 
-/*
- * Optional features of a directory delegation, which a HOLD requests. A command
+/* Optional features of a directory delegation, which a HOLD requests. A command
  * that has one trait also has all traits that are listed before it. The
  * cluster's version and the abilities of the client decide which traits a
- * command gets.
- */
+ * command gets. */
 enum hold_trait {
 	/* The delegation lasts at least delegations_lease_ns(). */
 	HOLD_LEASED = 1 << 0,
-	/*
-	 * The client can handle quotas and extended attributes under the
+	/* The client can handle quotas and extended attributes under the
 	 * delegation (reservations.h). If the HOLD gets NOTSUP, result.value is
-	 * the reason, an enum reservations_obstacle.
-	 */
+	 * the reason, an enum reservations_obstacle. */
 	HOLD_RESERVING = 1 << 1,
-	/*
-	 * If the cluster takes the delegation away by force ("breaks" it), the
+	/* If the cluster takes the delegation away by force ("breaks" it), the
 	 * client may still send its remaining changes, in "late" batches
-	 * (lapsed.h).
-	 */
+	 * (lapsed.h). */
 	HOLD_LAPSING = 1 << 2,
-	/*
-	 * The HOLD waits until other sessions have given up their leases
+	/* The HOLD waits until other sessions have given up their leases
 	 * (rights to cache) of these inodes. It also takes the directories that
 	 * a program will probably visit next, within the limits of
 	 * command_reach() (hold_dirs.h). The HOLD may name a user, and gets
-	 * ACCESS if that user lacks permission.
-	 */
+	 * ACCESS if that user lacks permission. */
 	HOLD_TREE = 1 << 3,
-	/*
-	 * A HOLD may have to wait until other sessions have returned their
+	/* A HOLD may have to wait until other sessions have returned their
 	 * leases (rights to cache). With this trait, the waiting HOLD looks
 	 * ahead to the directories that it would take next. It asks for the
-	 * return of their leases too.
-	 */
+	 * return of their leases too. */
 	HOLD_WALK = 1 << 4,
-	/*
-	 * The cluster may take the delegation away by force while the client
+	/* The cluster may take the delegation away by force while the client
 	 * still has unsent changes. If another session then changes any one of
 	 * the delegation's inodes, this trait makes all of the client's
-	 * remaining batches fail.
-	 */
+	 * remaining batches fail. */
 	HOLD_WHOLE = 1 << 5,
 	/* The delegation records the cluster time at which it began. */
 	HOLD_TIMED = 1 << 6,
-	/*
-	 * After the cluster has broken the delegation, the client may still
+	/* After the cluster has broken the delegation, the client may still
 	 * have changes to send. With this trait, other sessions' changes wait
-	 * for those (guards.h).
-	 */
+	 * for those (guards.h). */
 	HOLD_GUARDING = 1 << 7,
 };
 
-/*
- * Returns the bit mask of this trait and of all traits that enum hold_trait
- * lists before it.
- */
+/* Returns the bit mask of this trait and of all traits that enum hold_trait
+ * lists before it. */
 #define HOLD_UP_TO(trait) (2u * (trait) - 1u)
 
 /* One chunk of the data of a write. The write uses the whole chunk. */
@@ -823,10 +680,8 @@ struct command_piece {
 	uint8_t sha256[COMMAND_HASH_BYTES];
 };
 
-/*
- * A range of a file's data that compaction has copied. chunk and chunk_offset
- * say from where it was read.
- */
+/* A range of a file's data that compaction has copied. chunk and chunk_offset
+ * say from where it was read. */
 struct command_source {
 	/* The range's offset from command.offset. For RELOCATE, its offset in
 	 * the copy. */
@@ -836,20 +691,16 @@ struct command_source {
 	uint64_t chunk;
 };
 
-/*
- * One byte range of a file in a WRITE_RANGES. The ranges take the command's
- * data in order.
- */
+/* One byte range of a file in a WRITE_RANGES. The ranges take the command's
+ * data in order. */
 struct command_range {
 	uint64_t offset;
 	uint32_t bytes;
 };
 
-/*
- * The user whose rights decide whether a command is allowed (permissions.h).
+/* The user whose rights decide whether a command is allowed (permissions.h).
  * All zero for root, who may do everything. The encoding of root's commands has
- * no user.
- */
+ * no user. */
 struct command_user {
 	uint32_t uid;
 	uint32_t gid;
@@ -875,12 +726,10 @@ struct command {
 	/* The client has received the answers to all seqs below this one. At
 	 * most `seq`. */
 	uint64_t acked_below;
-	/*
-	 * The cluster stores its answer to each command, so that a repeated
+	/* The cluster stores its answer to each command, so that a repeated
 	 * command gets the same answer. If this field is true, the session's
 	 * answers with a seq below acked_below are deleted at once
-	 * (sessions.h).
-	 */
+	 * (sessions.h). */
 	bool prunes;
 	struct command_user user; /* set only if the op has a sequence number */
 
@@ -896,23 +745,17 @@ struct command {
 	/* LOCK: follow the rules of Linux, not the old rules in
 	 * common/locktable.h. */
 	bool linux_locks;
-	/*
-	 * LEASE: true if the lease gives way to writers. A writer is a session
+	/* LEASE: true if the lease gives way to writers. A writer is a session
 	 * that must wait for the lease to end before it can change an inode.
 	 * Until the writer has made its change, no other session gets a new
-	 * lease of that inode (leases.h).
-	 */
+	 * lease of that inode (leases.h). */
 	bool yields;
-	/*
-	 * WRITE_RANGES: the file gets mtime_ns even if the session has lost its
+	/* WRITE_RANGES: the file gets mtime_ns even if the session has lost its
 	 * exclusive right to the file (HOLD_FILE). So the file keeps the time
-	 * that a program has already seen (Q4).
-	 */
+	 * that a program has already seen (Q4). */
 	bool keeps_times;
-	/*
-	 * NOOP: the format version that the whole cluster uses from this entry
-	 * on; 0 if the entry does not raise that version.
-	 */
+	/* NOOP: the format version that the whole cluster uses from this entry
+	 * on; 0 if the entry does not raise that version. */
 	uint8_t rise;
 	uint32_t mode;
 	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: the permission bits that the
@@ -936,28 +779,20 @@ struct command {
 	uint64_t base_version;
 	struct bytes data;
 	uint8_t sha256[COMMAND_HASH_BYTES];
-	/*
-	 * WRITE, WRITE_RANGES: one SHA-256 for each COMMAND_SLICE_BYTES of
-	 * `data`. If the command has such hashes, `sha256` is not used.
-	 */
+	/* WRITE, WRITE_RANGES: one SHA-256 for each COMMAND_SLICE_BYTES of
+	 * `data`. If the command has such hashes, `sha256` is not used. */
 	struct bytes slice_hashes;
-	/*
-	 * COMPACT, RELOCATE: the ranges that were copied, as encoded struct
+	/* COMPACT, RELOCATE: the ranges that were copied, as encoded struct
 	 * command_source items. They ascend, and lie within
 	 * COMMAND_CHUNK_MAX_BYTES. Together with inline data they take at most
-	 * COMMAND_INLINE_MAX_BYTES.
-	 */
+	 * COMMAND_INLINE_MAX_BYTES. */
 	struct bytes sources;
-	/*
-	 * WRITE_RANGES: where the data goes, as encoded struct command_range
-	 * items. They ascend and do not overlap.
-	 */
+	/* WRITE_RANGES: where the data goes, as encoded struct command_range
+	 * items. They ascend and do not overlap. */
 	struct bytes ranges;
-	/*
-	 * A note for people to read, such as which process holds a lock. Only
+	/* A note for people to read, such as which process holds a lock. Only
 	 * ops with the property OP_NOTED have one. The note never affects the
-	 * command's result.
-	 */
+	 * command's result. */
 	struct bytes note;
 
 	int64_t lease_ns;
@@ -987,8 +822,7 @@ RFS_MUST_USE enum rfs_err command_encode(const struct command *command,
 					 void *image, size_t size,
 					 size_t *bytes);
 
-/*
- * Decodes and checks a command. Each struct bytes in *command then points into
+/* Decodes and checks a command. Each struct bytes in *command then points into
  * `image`.
  *
  * Returns VERSION if the format is too new, INVALID if the image is malformed,
@@ -1010,11 +844,9 @@ RFS_MUST_USE enum rfs_err command_check_name(struct bytes name);
  * they have more than COMMAND_NUMBERS_MAX numbers. */
 RFS_MUST_USE enum rfs_err command_check_runs(struct bytes runs);
 
-/*
- * command_has_session() returns true if the op belongs to a session.
+/* command_has_session() returns true if the op belongs to a session.
  * command_has_seq() returns true if the op also has a sequence number, so that
- * a repetition is not applied again.
- */
+ * a repetition is not applied again. */
 bool command_has_session(enum command_op op);
 bool command_has_seq(enum command_op op);
 

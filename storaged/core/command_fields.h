@@ -1,5 +1,4 @@
-/*
- * Accessors for values that have no field of their own in struct command.
+/* Accessors for values that have no field of their own in struct command.
  *
  * Normally `offset`, `length` and `size_bytes` describe a file's content, and
  * `target` is the number of what an op acts on. Some ops keep other values in
@@ -40,10 +39,8 @@ static inline uint64_t command_log_index(const struct command *command)
 							: command->target;
 }
 
-/*
- * SHIFT_TIME, STEER_TIME: the epoch in which the clocks were measured. An epoch
- * is a period in which one node's clock defines the log's timestamps.
- */
+/* SHIFT_TIME, STEER_TIME: the epoch in which the clocks were measured. An epoch
+ * is a period in which one node's clock defines the log's timestamps. */
 static inline void command_set_time_epoch(struct command *command,
 					  uint64_t epoch)
 {
@@ -55,10 +52,8 @@ static inline uint64_t command_time_epoch(const struct command *command)
 	return command->target;
 }
 
-/*
- * SHIFT_TIME: the wanted offset from the log's timestamps to the time that
- * users see.
- */
+/* SHIFT_TIME: the wanted offset from the log's timestamps to the time that
+ * users see. */
 static inline void command_set_time_shift_ns(struct command *command,
 					     int64_t shift_ns)
 {
@@ -82,12 +77,10 @@ static inline uint64_t command_source_offset(const struct command *command)
 	return command->size_bytes;
 }
 
-/*
- * RELOCATE: a snapshot may keep an old version of an extent, so there can be
+/* RELOCATE: a snapshot may keep an old version of an extent, so there can be
  * many versions. The previous command may have stopped among the versions of
  * one extent. This command then continues there: for its first extent, it skips
- * the versions up to the time after_ns.
- */
+ * the versions up to the time after_ns. */
 static inline void command_set_after_ns(struct command *command,
 					int64_t after_ns)
 {
@@ -104,18 +97,15 @@ static inline bool command_is_removal(enum command_op op)
 	return op == COMMAND_UNLINK || op == COMMAND_RMDIR;
 }
 
-/*
- * A HOLD with the trait HOLD_TREE adds a directory to a delegation, and may add
+/* A HOLD with the trait HOLD_TREE adds a directory to a delegation, and may add
  * further directories. This struct limits which further directories it takes.
  */
 struct command_reach {
 	/* How far the command reaches: 0 for only the directory, 1 for its
 	 * subtree, 2 for its parent's subtree, and so on. */
 	uint32_t levels;
-	/*
-	 * The directory is taken only if it has at most this many names. A
-	 * value below DELEGATIONS_DIR_MAX counts as that constant.
-	 */
+	/* The directory is taken only if it has at most this many names. A
+	 * value below DELEGATIONS_DIR_MAX counts as that constant. */
 	uint32_t names_max;
 	/* Further directories are taken only from the subtree of this inode. */
 	uint64_t root;
@@ -135,10 +125,8 @@ static inline struct command_reach command_reach(const struct command *command)
 				      command->size_bytes};
 }
 
-/*
- * HOLD: a position in the directory's listing. The command adds only the names
- * after that position to the delegation.
- */
+/* HOLD: a position in the directory's listing. The command adds only the names
+ * after that position to the delegation. */
 static inline void command_set_cookie(struct command *command, uint64_t cookie)
 {
 	command->offset = cookie;
@@ -149,10 +137,8 @@ static inline uint64_t command_cookie(const struct command *command)
 	return command->offset;
 }
 
-/*
- * BATCH: the number of commands that earlier batches of the same delegation
- * have carried.
- */
+/* BATCH: the number of commands that earlier batches of the same delegation
+ * have carried. */
 static inline void command_set_parts_before(struct command *command,
 					    uint64_t parts_before)
 {
@@ -186,10 +172,8 @@ command_limits(const struct command *command)
 	};
 }
 
-/*
- * RESERVE: the bytes and files that a delegation wants to set aside in one
- * quota.
- */
+/* RESERVE: the bytes and files that a delegation wants to set aside in one
+ * quota. */
 struct command_need {
 	/* The quota's number, or with COMMAND_QUOTA_USER a uid. */
 	uint64_t quota;
@@ -214,10 +198,8 @@ static inline struct command_need command_need(const struct command *command)
 	};
 }
 
-/*
- * SET_WINDOW: for how long past states of the tree are kept (the window), and
- * the time between two kept states.
- */
+/* SET_WINDOW: for how long past states of the tree are kept (the window), and
+ * the time between two kept states. */
 struct command_window {
 	int64_t window_ns; /* 0 turns the window off */
 	int64_t step_ns;
@@ -239,11 +221,9 @@ command_window(const struct command *command)
 	};
 }
 
-/*
- * FENCE: the timestamp of the session's last renewal, as the proposer has seen
+/* FENCE: the timestamp of the session's last renewal, as the proposer has seen
  * it. The command fails if the session was renewed since. 0 turns that check
- * off.
- */
+ * off. */
 static inline int64_t command_contact_ts_ns(const struct command *command)
 {
 	return (int64_t)command->offset;

@@ -1,7 +1,5 @@
-/*
- * Lets a client with a directory delegation apply a change to its own copy of
- * the state, before it sends the change to the cluster.
- */
+/* Lets a client with a directory delegation apply a change to its own copy of
+ * the state, before it sends the change to the cluster. */
 #include "storaged/core/local_apply.h"
 
 #include <string.h>
@@ -12,10 +10,8 @@
 #include "storaged/core/tree/rename.h"
 #include "storaged/core/tree/xattr.h"
 
-/*
- * The client's copy of the state assigns numbers, as for extent maps, from this
- * value on. So they never equal a number that the cluster assigns.
- */
+/* The client's copy of the state assigns numbers, as for extent maps, from this
+ * value on. So they never equal a number that the cluster assigns. */
 #define OWN_NUMBERS (UINT64_C(1) << 62)
 
 static enum rfs_err run(struct apply *a)
@@ -67,11 +63,9 @@ enum rfs_err local_apply(struct kv *kv, const struct rehearsal *what,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	/*
-	 * Initialize a new copy. inode_count begins high so that it cannot
+	/* Initialize a new copy. inode_count begins high so that it cannot
 	 * underflow: inodes that were loaded from the cluster are not counted,
-	 * but their removal lowers the count.
-	 */
+	 * but their removal lowers the count. */
 	if (a.meta.next_ino == 0)
 		a.meta.next_ino = a.meta.inode_count = OWN_NUMBERS;
 	memset(result, 0, sizeof(*result));

@@ -9,10 +9,8 @@
 struct rehearsal {
 	/* the change; batch_takes() must accept it */
 	const struct command *command;
-	/*
-	 * Takes the place of the log index, and becomes the version of the
-	 * inodes that the command changes. It must rise with each command.
-	 */
+	/* Takes the place of the log index, and becomes the version of the
+	 * inodes that the command changes. It must rise with each command. */
 	uint64_t index;
 	int64_t ts_ns;
 	uint64_t new_ino; /* the number for the inode that the command makes */

@@ -180,11 +180,9 @@ static enum rfs_err run_as_is(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Applies the command, unless another session has a delegation (an exclusive
+/* Applies the command, unless another session has a delegation (an exclusive
  * right) that conflicts with it. The command then gets HELD, and that session
- * is asked to return the delegation.
- */
+ * is asked to return the delegation. */
 static enum rfs_err run(struct apply *a)
 {
 	enum rfs_err err = RFS_ERR_OK;
@@ -206,20 +204,16 @@ static enum rfs_err run(struct apply *a)
 	return err;
 }
 
-/*
- * Applies a command that has a sequence number. If the command was applied
- * before, gives its recorded answer instead.
- */
+/* Applies a command that has a sequence number. If the command was applied
+ * before, gives its recorded answer instead. */
 static void run_once(struct apply *a)
 {
 	struct session session;
 	bool answered;
 	enum rfs_err err;
 
-	/*
-	 * A batch is applied in one call for each of its commands. Only the
-	 * first call checks whether the batch is a repetition.
-	 */
+	/* A batch is applied in one call for each of its commands. Only the
+	 * first call checks whether the batch is a repetition. */
 	if (a->part > 0) {
 		answered = false;
 		err = sessions_load(a->kv, a->command->session, &session);
@@ -237,11 +231,9 @@ static void run_once(struct apply *a)
 		overdraft_book(a);
 	if (a->effects->next_part)
 		return;
-	/*
-	 * The answers BUSY and HELD are not recorded. They tell the sender to
+	/* The answers BUSY and HELD are not recorded. They tell the sender to
 	 * propose the command again with the same sequence number, and a
-	 * recorded answer would just be repeated.
-	 */
+	 * recorded answer would just be repeated. */
 	if (a->result->err != RFS_ERR_BUSY && a->result->err != RFS_ERR_HELD &&
 	    !a->kv->failed)
 		sessions_record(a, &session);
@@ -257,10 +249,8 @@ static void run_command(struct apply *a)
 		a->result->err = sessions_refuse(a);
 }
 
-/*
- * Checks that the entry has the next log index, and a later timestamp than the
- * entry before it (F6).
- */
+/* Checks that the entry has the next log index, and a later timestamp than the
+ * entry before it (F6). */
 static enum rfs_err check_next(const struct meta *meta,
 			       const struct machine_entry *entry)
 {
@@ -338,11 +328,9 @@ static enum rfs_err entry_decode(const struct machine_entry *entry,
 
 /* ---- foreseeing ------------------------------------------------------ */
 
-/*
- * These functions give machine_foresee() a read-only view of the state, in
+/* These functions give machine_foresee() a read-only view of the state, in
  * which it tries a command out. The command's first write fails, which ends the
- * trial.
- */
+ * trial. */
 static enum rfs_err look_get(void *txn, struct bytes key, struct bytes *value)
 {
 	return kv_get(txn, key, value);

@@ -33,19 +33,15 @@
 #define MACHINE_CHANGED_MAX  64u
 #define MACHINE_NAMES_MAX    2u
 #define MACHINE_DIRS_MAX     2u
-/*
- * A cookie is a name's position in a directory listing. Its low
+/* A cookie is a name's position in a directory listing. Its low
  * MACHINE_PART_SHIFT bits come from the index of the log entry that made the
  * name. If that entry is a batch of commands, the higher bits tell which
- * command made the name.
- */
+ * command made the name. */
 #define MACHINE_PART_SHIFT 48
 #define MACHINE_INDEX_MASK ((UINT64_C(1) << MACHINE_PART_SHIFT) - 1)
 
-/*
- * A command's sequence number may be at most this far above its acked_below,
- * the lowest number whose answer the client still lacks.
- */
+/* A command's sequence number may be at most this far above its acked_below,
+ * the lowest number whose answer the client still lacks. */
 #define MACHINE_SESSION_WINDOW 4096u
 
 /* A committed entry. `command` is empty for Raft's own entries, such as a
@@ -59,32 +55,24 @@ struct machine_entry {
 	 * command. */
 	bool members;
 	struct bytes command; /* the command, as command_encode() wrote it */
-	/*
-	 * A BATCH needs one call of machine_apply() for each command in it.
+	/* A BATCH needs one call of machine_apply() for each command in it.
 	 * `part` is that command's number, and part_at its byte offset. Both
 	 * are 0 in the first call. Later calls pass effects.next_part and
-	 * effects.next_at of the call before.
-	 */
+	 * effects.next_at of the call before. */
 	uint32_t part;
 	size_t part_at;
 };
 
-/*
- * Why a command must wait and be proposed again (the error HELD), if the reason
- * is not another session's delegation. See bounds.h.
- */
+/* Why a command must wait and be proposed again (the error HELD), if the reason
+ * is not another session's delegation. See bounds.h. */
 enum machine_wait {
 	MACHINE_WAIT_NONE = 0,
-	/*
-	 * An earlier, large change of the file's extents is unfinished. Each
-	 * try of the command does a step of that work.
-	 */
+	/* An earlier, large change of the file's extents is unfinished. Each
+	 * try of the command does a step of that work. */
 	MACHINE_WAIT_REMAP,
 	MACHINE_WAIT_ROOM, /* a quota lacks room for now */
-	/*
-	 * Another session may cache the inode. Its lease must first be returned
-	 * or ended by the cluster (leases.h).
-	 */
+	/* Another session may cache the inode. Its lease must first be returned
+	 * or ended by the cluster (leases.h). */
 	MACHINE_WAIT_LEASE,
 };
 
@@ -101,35 +89,27 @@ struct machine_result {
 	 * effect. */
 	uint64_t raft_index;
 	int64_t ts_ns;
-	/*
-	 * ts_ns converted to the time that users see. For a repeated command,
+	/* ts_ns converted to the time that users see. For a repeated command,
 	 * the conversion uses the offset that holds now, not that of the first
-	 * answer.
-	 */
+	 * answer. */
 	int64_t time_ns;
 	enum machine_wait wait;
-	/*
-	 * Another session that may have changes that it has not sent yet. With
+	/* Another session that may have changes that it has not sent yet. With
 	 * the error HELD, this command waits for those changes (guards.h). For
 	 * SNAPSHOT, the snapshot may lack them. 0 if there is no such session,
-	 * and for a repeated command.
-	 */
+	 * and for a repeated command. */
 	uint64_t holder;
 	bool duplicate;
 	bool existed; /* CREATE, PUT: the name existed already */
 	bool has_attr;
 	struct inode attr; /* the affected inode, after the change */
 	uint64_t value;	   /* Depends on the op: see "-> value" in command.h. */
-	/*
-	 * WRITE: the file's inode.version before the write; 0 for a repeated
-	 * command.
-	 */
+	/* WRITE: the file's inode.version before the write; 0 for a repeated
+	 * command. */
 	uint64_t previous_version;
-	/*
-	 * Set with the error NO_SESSION: the log index of the last command of
+	/* Set with the error NO_SESSION: the log index of the last command of
 	 * the expired session (session/expired.h), or 0 if unknown. A nonzero
-	 * value proves that this command never took effect.
-	 */
+	 * value proves that this command never took effect. */
 	uint64_t expired_index;
 	/* The attributes of the directories whose names changed, after the
 	 * change. A repeated command has none. */
@@ -137,19 +117,15 @@ struct machine_result {
 	size_t dir_count;
 };
 
-/*
- * File data from a log entry, which the caller of machine_apply() must save
- * under this chunk id. The caller first verifies the data against sha256.
- */
+/* File data from a log entry, which the caller of machine_apply() must save
+ * under this chunk id. The caller first verifies the data against sha256. */
 struct machine_chunk {
 	uint64_t chunk;
 	struct bytes data; /* a view into the entry */
 	uint8_t sha256[COMMAND_HASH_BYTES];
-	/*
-	 * If not empty: one SHA-256 for each COMMAND_SLICE_BYTES of `data`.
+	/* If not empty: one SHA-256 for each COMMAND_SLICE_BYTES of `data`.
 	 * Each such slice becomes a chunk, with consecutive ids from `chunk`
-	 * on.
-	 */
+	 * on. */
 	struct bytes slice_hashes;
 };
 
@@ -160,10 +136,8 @@ struct machine_range {
 	uint64_t to;
 };
 
-/*
- * A file range in which extents were cut or added, in the present file or in a
- * kept past state. Compaction examines such ranges.
- */
+/* A file range in which extents were cut or added, in the present file or in a
+ * kept past state. Compaction examines such ranges. */
 struct machine_reshape {
 	struct machine_range range;
 	/* At most this many bytes of chunks became unused. */
@@ -172,12 +146,10 @@ struct machine_reshape {
 
 #define MACHINE_RESHAPED_MAX 4096u
 
-/*
- * What the caller of machine_apply() must do after an entry. It first saves the
+/* What the caller of machine_apply() must do after an entry. It first saves the
  * chunk in `stored`, then commits the transaction, and then does the rest. A
  * replay may repeat all of it. The arrays belong to the machine, and are valid
- * until its next machine_apply().
- */
+ * until its next machine_apply(). */
 struct machine_effects {
 	/* True if the entry was applied before. Nothing was done, and there is
 	 * no result. */
@@ -189,26 +161,20 @@ struct machine_effects {
 	uint32_t next_part;
 	size_t next_at;
 
-	/*
-	 * The encoded command that was applied. For a BATCH, it is the one
-	 * command of the batch that this call applied.
-	 */
+	/* The encoded command that was applied. For a BATCH, it is the one
+	 * command of the batch that this call applied. */
 	struct bytes command;
 
 	/* True if anything may have changed, so that caches must drop all
 	 * answers. */
 	bool changed_all;
 
-	/*
-	 * True if sessions must return delegations; the caller tells those
-	 * sessions.
-	 */
+	/* True if sessions must return delegations; the caller tells those
+	 * sessions. */
 	bool holds_recalled;
 
-	/*
-	 * True if the offset or rate of the time that users see has changed;
-	 * the caller tells the mounts.
-	 */
+	/* True if the offset or rate of the time that users see has changed;
+	 * the caller tells the mounts. */
 	bool time_shifted;
 
 	/* True if a remote client was added or removed (client_record.h). */
@@ -229,26 +195,20 @@ struct machine_effects {
 	size_t reshaped_count;
 	/* The range that this entry has compacted. */
 	struct machine_range rewritten;
-	/*
-	 * Bytes of chunks that became unused through this entry. Other parts of
-	 * those chunks may still be in use.
-	 */
+	/* Bytes of chunks that became unused through this entry. Other parts of
+	 * those chunks may still be in use. */
 	uint64_t loosened_bytes;
 
-	/*
-	 * The first id and the length of a range of chunk ids that has expired.
+	/* The first id and the length of a range of chunk ids that has expired.
 	 * A chunk of that range may be deleted if query_chunk() does not know
-	 * it. As for `freed`, wait for a durable checkpoint first.
-	 */
+	 * it. As for `freed`, wait for a durable checkpoint first. */
 	uint64_t expired_chunk;
 	uint64_t expired_count;
 
-	/*
-	 * The file whose locks need attention; 0 if there is none. Either a
+	/* The file whose locks need attention; 0 if there is none. Either a
 	 * waiting lock was granted, or a session must return its right to
 	 * manage the file's locks alone. The caller tells the sessions
-	 * concerned.
-	 */
+	 * concerned. */
 	uint64_t locks_ino;
 
 	/* Inodes whose attributes, content or names changed: for caches. */

@@ -39,35 +39,27 @@ enum op_trait {
 	OP_REMOVES_NAME = 1 << 3,
 	/* The op may carry command.masked, the bits that the umask removed. */
 	OP_MASKED = 1 << 4,
-	/*
-	 * The op, or a command inside it, may name stored chunks
-	 * (command.pieces).
-	 */
+	/* The op, or a command inside it, may name stored chunks
+	 * (command.pieces). */
 	OP_NAMES_CHUNKS = 1 << 5,
 	/* The op may be one of the commands in a BATCH. */
 	OP_BATCHED = 1 << 6,
-	/*
-	 * A remote client may send the op inside a BATCH. The op must name
+	/* A remote client may send the op inside a BATCH. The op must name
 	 * inodes by `ino` and `target` alone, because remote_batch.c checks
-	 * only those.
-	 */
+	 * only those. */
 	OP_REMOTE_BATCHED = 1 << 7,
 	/* The op's result.value goes to the client in FileReply.value. */
 	OP_REPLIES_VALUE = 1 << 8,
 	OP_WRITES = 1 << 9, /* The op writes data into the file `ino`. */
-	/*
-	 * The op adds metadata, so a full disk may refuse it even if it carries
-	 * no data.
-	 */
+	/* The op adds metadata, so a full disk may refuse it even if it carries
+	 * no data. */
 	OP_ADDS_RECORDS = 1 << 10,
 	/* The encoded op may end with command.note, a text for people. */
 	OP_NOTED = 1 << 11,
 };
 
-/*
- * Bits for op_row.fields: the fields of struct command that an op uses. The
- * fields are encoded in this order.
- */
+/* Bits for op_row.fields: the fields of struct command that an op uses. The
+ * fields are encoded in this order. */
 #define F_INO	      (1u << 0)
 #define F_NAME	      (1u << 1)
 #define F_TARGET      (1u << 2)
@@ -97,11 +89,9 @@ struct op_row {
 	const char *name;
 	enum op_class op_class;
 	uint8_t since; /* the format version that brought the op */
-	/*
-	 * The format versions, after the op's first one, that have added a
+	/* The format versions, after the op's first one, that have added a
 	 * feature to the op. command_version() chooses the version for a given
-	 * command.
-	 */
+	 * command. */
 	uint8_t later[OP_LATER_MAX];
 	uint32_t traits;   /* enum op_trait */
 	uint32_t fields;   /* the F_ bits of the fields that the op uses */
@@ -119,38 +109,29 @@ bool op_has(enum command_op op, enum op_trait trait);
  * no such op. */
 uint8_t op_since(enum command_op op);
 
-/*
- * Returns true if an encoded command with this op may have this format version.
+/* Returns true if an encoded command with this op may have this format version.
  */
 bool op_has_version(enum command_op op, uint8_t version);
 
-/*
- * One of the encodings of COMMAND_HOLD, which takes a directory delegation. The
+/* One of the encodings of COMMAND_HOLD, which takes a directory delegation. The
  * command's optional features, hold_traits, are not encoded as a field. Instead
- * each set of features has its own pair of op number and format version.
- */
+ * each set of features has its own pair of op number and format version. */
 struct hold_form {
 	uint32_t number; /* the op number in the image */
 	const char *name;
 	uint8_t version; /* the format version of the image */
 	uint32_t traits; /* enum hold_trait */
-	/*
-	 * the F_ bits of the fields that this encoding has in addition to the
-	 * usual fields of COMMAND_HOLD
-	 */
+	/* the F_ bits of the fields that this encoding has in addition to the
+	 * usual fields of COMMAND_HOLD */
 	uint32_t fields;
 };
 
-/*
- * Returns the encoding to use for a COMMAND_HOLD. Returns NULL for any other
- * command, or if no encoding has the command's hold_traits.
- */
+/* Returns the encoding to use for a COMMAND_HOLD. Returns NULL for any other
+ * command, or if no encoding has the command's hold_traits. */
 const struct hold_form *op_hold_form(const struct command *command);
 
-/*
- * Returns the encoding of COMMAND_HOLD that has this op number and format
- * version. Returns NULL if there is no such encoding.
- */
+/* Returns the encoding of COMMAND_HOLD that has this op number and format
+ * version. Returns NULL if there is no such encoding. */
 const struct hold_form *op_stored_hold_form(uint8_t number, uint8_t version);
 
 #endif

@@ -16,10 +16,8 @@
 #include "storaged/core/session/sessions.h"
 #include "storaged/core/record/shown.h"
 
-/*
- * Turns NOENT into OK: in an iteration, NOENT only means that no record is
- * left.
- */
+/* Turns NOENT into OK: in an iteration, NOENT only means that no record is
+ * left. */
 static enum rfs_err walked(enum rfs_err err)
 {
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
@@ -154,10 +152,8 @@ static bool give_hole(uint64_t from, uint64_t to,
 	return from == to || each(ctx, &hole);
 }
 
-/*
- * Fills *extent with the part of `stored` that lies in [from, to), and with the
- * size and hash of its chunk.
- */
+/* Fills *extent with the part of `stored` that lies in [from, to), and with the
+ * size and hash of its chunk. */
 static enum rfs_err clip(struct kv *kv, const struct chunkmap_extent *stored,
 			 uint64_t from, uint64_t to,
 			 struct query_extent *extent)
@@ -233,11 +229,9 @@ enum rfs_err query_map(struct kv *kv, uint64_t ino, uint64_t offset,
 
 /* ---- extended attributes --------------------------------------------- */
 
-/*
- * Returns true if `name` is that of an ACL or file capability, but the inode
+/* Returns true if `name` is that of an ACL or file capability, but the inode
  * lacks the matching flag in `traits`. Such an attribute has no effect, and is
- * treated as absent (acl.h).
- */
+ * treated as absent (acl.h). */
 static bool is_void(const struct inode *inode, struct bytes name)
 {
 	return acl_trait(name) & ~inode->traits;
@@ -334,10 +328,8 @@ static void session_answer(const struct session *session, struct bytes label,
 	};
 }
 
-/*
- * Returns the session's label, which is the last label_bytes of the session's
- * record `value`.
- */
+/* Returns the session's label, which is the last label_bytes of the session's
+ * record `value`. */
 static struct bytes label_of(struct bytes value, const struct session *session)
 {
 	size_t head = value.bytes - session->label_bytes;

@@ -39,35 +39,27 @@ struct query_state {
 	/* total size of the chunks in use, including their unused parts */
 	uint64_t chunk_bytes;
 	uint64_t session_count;
-	/*
-	 * Number of items of cleanup that are left, such as deleted files whose
+	/* Number of items of cleanup that are left, such as deleted files whose
 	 * records are not all removed. The unlinked inodes that wait for
 	 * cleanup together count as one item. Each log entry removes a few
 	 * records, and a NOOP removes many more. So an idle leader may propose
-	 * COMMAND_NOOP while this is not 0.
-	 */
+	 * COMMAND_NOOP while this is not 0. */
 	uint64_t trash_count;
-	/*
-	 * The time at which the next kept past state expires, so that a NOOP
-	 * has cleanup to do; 0 if none will expire.
-	 */
+	/* The time at which the next kept past state expires, so that a NOOP
+	 * has cleanup to do; 0 if none will expire. */
 	int64_t history_work_ns;
 };
 RFS_MUST_USE enum rfs_err query_state(struct kv *kv,
 				      struct query_state *state);
 
-/*
- * Gets an inode's attributes. It also finds an inode that is unlinked but still
- * open somewhere.
- */
+/* Gets an inode's attributes. It also finds an inode that is unlinked but still
+ * open somewhere. */
 RFS_MUST_USE enum rfs_err query_getattr(struct kv *kv, uint64_t ino,
 					struct inode *attr);
 
-/*
- * Looks a name up in the directory `parent`, and gets its inode's attributes.
+/* Looks a name up in the directory `parent`, and gets its inode's attributes.
  * It accepts "." and ".."; the root is its own parent. Errors: NOENT, NOTDIR,
- * NAMETOOLONG, INVALID.
- */
+ * NAMETOOLONG, INVALID. */
 RFS_MUST_USE enum rfs_err query_lookup(struct kv *kv, uint64_t parent,
 				       struct bytes name, struct inode *attr);
 
@@ -125,26 +117,20 @@ RFS_MUST_USE enum rfs_err
 query_listxattr(struct kv *kv, uint64_t ino,
 		bool (*each)(void *ctx, struct bytes name), void *ctx);
 
-/*
- * What the state says about a chunk id. A node may delete an UNKNOWN chunk once
- * a checkpoint of this state is durable, as with machine_effects.freed.
- */
+/* What the state says about a chunk id. A node may delete an UNKNOWN chunk once
+ * a checkpoint of this state is durable, as with machine_effects.freed. */
 enum query_chunk_state {
 	/* No file uses the chunk id, and none ever will. */
 	QUERY_CHUNK_UNKNOWN = 0,
-	/*
-	 * The id was handed out to a node, and a log entry may still add the
-	 * chunk to a file. Keep data that arrives for it.
-	 */
+	/* The id was handed out to a node, and a log entry may still add the
+	 * chunk to a file. Keep data that arrives for it. */
 	QUERY_CHUNK_GRANTED = 1,
 	QUERY_CHUNK_USED = 2,
 };
 struct query_chunk {
 	enum query_chunk_state state;
-	/*
-	 * Number of extents of present files that use the chunk. This and the
-	 * next fields are set only for a USED chunk.
-	 */
+	/* Number of extents of present files that use the chunk. This and the
+	 * next fields are set only for a USED chunk. */
 	uint32_t refs;
 	/* number of old extents, kept for past states (undo.h), that use it */
 	uint32_t kept;
@@ -154,10 +140,8 @@ struct query_chunk {
 RFS_MUST_USE enum rfs_err query_chunk(struct kv *kv, uint64_t chunk,
 				      struct query_chunk *answer);
 
-/*
- * Calls `each` for every chunk in use whose id is at least `from`, in ascending
- * order. The scrub and the fetching of missing chunks use this.
- */
+/* Calls `each` for every chunk in use whose id is at least `from`, in ascending
+ * order. The scrub and the fetching of missing chunks use this. */
 RFS_MUST_USE enum rfs_err
 query_chunks(struct kv *kv, uint64_t from,
 	     bool (*each)(void *ctx, uint64_t chunk,
@@ -181,21 +165,17 @@ query_sessions(struct kv *kv,
 RFS_MUST_USE enum rfs_err query_session(struct kv *kv, uint64_t session,
 					struct query_session *answer);
 
-/*
- * Some sessions open files without telling the cluster. When a file loses its
+/* Some sessions open files without telling the cluster. When a file loses its
  * last name, such a session must say whether it has the file open
  * (orphan_acks.h). Gets the log index up to which the session has done so.
- * Returns NOENT for any other kind of session.
- */
+ * Returns NOENT for any other kind of session. */
 RFS_MUST_USE enum rfs_err query_settled(struct kv *kv, uint64_t session,
 					uint64_t *index);
 
-/*
- * query_orphans() lists inodes that have lost their last name, but are kept
+/* query_orphans() lists inodes that have lost their last name, but are kept
  * because some session has not yet said whether it has them open
  * (orphan_acks.h). It lists those that lost the name after the log index
- * `after`, in log order.
- */
+ * `after`, in log order. */
 struct query_orphan {
 	uint64_t index; /* the entry that removed its last name */
 	uint64_t ino;

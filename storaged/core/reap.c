@@ -1,7 +1,5 @@
-/*
- * Does a little of the cleanup that earlier log entries have left. It picks one
- * item of that work, and calls the module that handles its kind.
- */
+/* Does a little of the cleanup that earlier log entries have left. It picks one
+ * item of that work, and calls the module that handles its kind. */
 #include "storaged/core/reap.h"
 
 #include "storaged/core/record/chunkmap.h"

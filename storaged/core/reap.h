@@ -4,10 +4,8 @@
 
 #include "storaged/core/apply.h"
 
-/*
- * Does one step of the work that earlier entries have left. `idle` is true if
- * this entry has no other work; the step is then larger.
- */
+/* Does one step of the work that earlier entries have left. `idle` is true if
+ * this entry has no other work; the step is then larger. */
 void reap_some(struct apply *a, bool idle);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Finds the connections that read at a high rate ("streams"), with a leaky
- * bucket for each connection, and keeps them in a list by age.
- */
+/* Finds the connections that read at a high rate ("streams"), with a leaky
+ * bucket for each connection, and keeps them in a list by age. */
 #include "storaged/core/streams.h"
 
 #include <stddef.h>
@@ -19,11 +17,9 @@
 #define SAMPLE_MIN_BYTES (4 * MIB)
 #define SAMPLE_MAX_BYTES (64 * MIB)
 #define SAMPLE_PAUSE_NS	 NS_PER_SEC
-/*
- * A client that writes to the leader is moved to a follower only if it competes
+/* A client that writes to the leader is moved to a follower only if it competes
  * with the Raft log for the leader's link. The leader's log traffic must be at
- * least this many thousandths of the client's traffic.
- */
+ * least this many thousandths of the client's traffic. */
 #define LOG_PERMILLE 5
 
 void streams_remove(struct streams *streams, struct stream *stream)
@@ -63,11 +59,9 @@ uint32_t streams_count(struct streams *streams, int64_t now_ns)
 	return count;
 }
 
-/*
- * Counts the older connections that read at a high rate and so compete with
+/* Counts the older connections that read at a high rate and so compete with
  * this one. Those that have not read since this one began are left out, unless
- * data still waits to be sent to them.
- */
+ * data still waits to be sent to them. */
 static uint32_t count_older(struct streams *streams,
 			    const struct stream *stream, int64_t now_ns)
 {

@@ -1,5 +1,4 @@
-/*
- * Counts the remote clients that compete for this node's network link, so that
+/* Counts the remote clients that compete for this node's network link, so that
  * they can spread over the nodes (rule F45).
  *
  * A connection becomes a "stream" when its reads are 256 KiB ahead of a rate of
@@ -22,10 +21,8 @@
 /* Counters of a node, which only grow. */
 struct streams_totals {
 	uint64_t log_bytes;
-	/*
-	 * Bytes of chunks that were passed from node to node (a cascade), and
-	 * that all those nodes have stored.
-	 */
+	/* Bytes of chunks that were passed from node to node (a cascade), and
+	 * that all those nodes have stored. */
 	uint64_t cascaded_bytes;
 };
 
@@ -39,11 +36,9 @@ struct stream {
 	/* older_count is not computed again before this time. */
 	int64_t count_ns;
 	uint32_t older_count;
-	/*
-	 * These measure the client's present series of large writes. They hold
+	/* These measure the client's present series of large writes. They hold
 	 * the node's totals at the start of the series, the bytes written since
-	 * then, and the time of the last write.
-	 */
+	 * then, and the time of the last write. */
 	struct streams_totals before;
 	uint64_t written_bytes;
 	int64_t written_ns;
@@ -54,11 +49,9 @@ struct streams {
 	bool (*has_backlog)(const struct stream *stream);
 };
 
-/*
- * Call it when the node answers a read. Returns true if the node must first
+/* Call it when the node answers a read. Returns true if the node must first
  * tell the client stream->older_count: how many other clients have been reading
- * at a high rate for longer.
- */
+ * at a high rate for longer. */
 bool streams_read(struct streams *streams, struct stream *stream,
 		  uint32_t bytes, int64_t now_ns);
 
@@ -70,12 +63,10 @@ bool streams_write(struct stream *stream, uint32_t bytes,
 
 uint32_t streams_count(struct streams *streams, int64_t now_ns);
 
-/*
- * Call it when a client wants to move to this node. If the node has fewer than
+/* Call it when a client wants to move to this node. If the node has fewer than
  * `below` fast readers (streams), adds the connection to them and returns true.
  * So if two clients want to move to the same lightly loaded node, only one
- * succeeds.
- */
+ * succeeds. */
 bool streams_claim(struct streams *streams, struct stream *stream,
 		   uint32_t below, int64_t now_ns);
 

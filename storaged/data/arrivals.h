@@ -1,5 +1,4 @@
-/*
- * Receives the chunks that peers send (peer/put_lane.h), and stores them.
+/* Receives the chunks that peers send (peer/put_lane.h), and stores them.
  *
  * A chunk arrives in slices, and may have to be passed on along a route of
  * nodes (a "cascade"). Each slice goes on to the next node at once, even if
@@ -31,10 +30,8 @@ struct arrivals *arrivals_new(const struct arrivals_deps *deps);
  * NULL. */
 void arrivals_free(struct arrivals *arrivals);
 
-/*
- * Handles one slice of a chunk from a peer. `slice` must come from
- * frame_unpack(), and is borrowed for the call.
- */
+/* Handles one slice of a chunk from a peer. `slice` must come from
+ * frame_unpack(), and is borrowed for the call. */
 void arrivals_take(struct arrivals *arrivals, struct inbound *in,
 		   const DistributedFs__ChunkPut *slice);
 

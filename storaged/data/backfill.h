@@ -1,5 +1,4 @@
-/*
- * Fetches chunks that files use but this node's disk lacks, a few at a time.
+/* Fetches chunks that files use but this node's disk lacks, a few at a time.
  *
  * Missing chunks are found in three ways: in the list of bad chunks, in log
  * entries that were just applied, and by a walk over the "unproven" chunk ids.
@@ -46,38 +45,29 @@ struct backfill_deps {
 struct backfill *backfill_new(const struct backfill_deps *deps);
 void backfill_free(struct backfill *backfill);
 
-/*
- * Reports that an applied log entry uses this chunk, so that the chunk is
- * fetched if it does not arrive. The handler for state_events.named.
- */
+/* Reports that an applied log entry uses this chunk, so that the chunk is
+ * fetched if it does not arrive. The handler for state_events.named. */
 void backfill_named(struct backfill *backfill,
 		    const struct command_piece *piece);
 
-/*
- * Forgets which chunks are known to be on this disk, so that the next walk
- * checks them all.
- */
+/* Forgets which chunks are known to be on this disk, so that the next walk
+ * checks them all. */
 void backfill_doubt_all(struct backfill *backfill);
 
 /* Returns the number of chunks that walks have checked since the start. */
 uint64_t backfill_walked_count(const struct backfill *backfill);
 
-/*
- * Call it when this node has caught up with the log. It begins a walk over the
- * chunk ids that are not known to be on this disk.
- */
+/* Call it when this node has caught up with the log. It begins a walk over the
+ * chunk ids that are not known to be on this disk. */
 void backfill_walk(struct backfill *backfill);
 
-/*
- * Call it when this node's database was replaced. The chunks in `changed` do
+/* Call it when this node's database was replaced. The chunks in `changed` do
  * not count as being on this disk until the next walk over the chunk ids has
- * checked them.
- */
+ * checked them. */
 void backfill_restart(struct backfill *backfill,
 		      const struct id_spans *changed);
 
-/*
- * Returns true if this disk has all chunks that it needs, except lost ones. A
+/* Returns true if this disk has all chunks that it needs, except lost ones. A
  * chunk is lost if enough nodes were asked and none has it. The result is false
  * until a walk over the chunk ids has finished since the start or the last
  * backfill_restart().
@@ -88,8 +78,7 @@ void backfill_restart(struct backfill *backfill,
  */
 bool backfill_is_whole(const struct backfill *backfill);
 
-/*
- * When the object store is being turned off (the mode RETURNING), each node
+/* When the object store is being turned off (the mode RETURNING), each node
  * fetches its data back from it. This function tells whether this node has
  * finished. mode_index is the log index at which that mode was set.
  *
@@ -104,12 +93,10 @@ uint64_t backfill_found_all(const struct backfill *backfill,
  * changed. */
 void backfill_wake(struct backfill *backfill);
 
-/*
- * Normally the chunks of new log entries get some time to arrive from their
+/* Normally the chunks of new log entries get some time to arrive from their
  * writer. This call ends that wait. It adds those chunks to the list of bad
  * chunks, and tries to fetch that whole list again. backfill_is_working() is
- * true until each chunk was tried, and the results are durable.
- */
+ * true until each chunk was tried, and the results are durable. */
 void backfill_settle(struct backfill *backfill);
 bool backfill_is_working(const struct backfill *backfill);
 
@@ -121,28 +108,22 @@ void backfill_peer_came(struct backfill *backfill);
  * yet. */
 uint64_t backfill_missing(const struct backfill *backfill);
 
-/*
- * Adds to *ids the chunks that recent log entries use, and that may not have
+/* Adds to *ids the chunks that recent log entries use, and that may not have
  * arrived from their writer yet. If backfill_is_whole() is true, the node lacks
- * no other chunks, except those on the list of bad chunks.
- */
+ * no other chunks, except those on the list of bad chunks. */
 void backfill_awaited(const struct backfill *backfill, struct id_spans *ids);
 
-/*
- * Returns true if all chunks that this node lacks seem to be lost, that is, no
+/* Returns true if all chunks that this node lacks seem to be lost, that is, no
  * other node has them either. The function only compares two counts: the chunks
- * missing here, and those that the last walk over the chunk ids found lost.
- */
+ * missing here, and those that the last walk over the chunk ids found lost. */
 bool backfill_lacks_only_lost(const struct backfill *backfill);
 
 /* Returns false if there is no sign that a chunk is missing. */
 bool backfill_has_work(const struct backfill *backfill);
 
-/*
- * Returns true if this chunk, which is in use, has no intact copy here,
+/* Returns true if this chunk, which is in use, has no intact copy here,
  * although it has had time to arrive from its writer. The call may move the
- * cursor of `kv`.
- */
+ * cursor of `kv`. */
 bool backfill_lacks(const struct backfill *backfill, struct kv *kv,
 		    uint64_t chunk);
 

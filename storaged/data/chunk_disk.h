@@ -20,39 +20,31 @@
 
 struct chunk_disk;
 
-/*
- * Opens the chunk files. Call it before packs_open(), because it may record on
+/* Opens the chunk files. Call it before packs_open(), because it may record on
  * disk that all chunks must be checked again. A bad or missing chunk_dir is not
  * an error. The caller closes *chunks, after chunk_disk_close(). Blocks.
- * Errors: IO and NOSPC, which concern data_dir; NOMEM.
- */
+ * Errors: IO and NOSPC, which concern data_dir; NOMEM. */
 RFS_MUST_USE enum rfs_err chunk_disk_open(const struct config *config,
 					  struct chunk_disk **disk,
 					  struct chunks **chunks);
 
-/*
- * No test of the disk by chunk_disk_tick() may be under way. `disk` may be
- * NULL.
- */
+/* No test of the disk by chunk_disk_tick() may be under way. `disk` may be
+ * NULL. */
 void chunk_disk_close(struct chunk_disk *disk);
 
-/*
- * Call it once a second. It tests the disk of chunk_dir on a worker of
+/* Call it once a second. It tests the disk of chunk_dir on a worker of
  * state_pool. It also keeps that disk in the list of state_disks() while the
  * disk is in use. If the disk hangs, all threads of chunk_pool may be stuck on
- * it. So state_pool then also does the work of chunk_pool.
- */
+ * it. So state_pool then also does the work of chunk_pool. */
 void chunk_disk_tick(struct chunk_disk *disk, struct work_pool *chunk_pool,
 		     struct work_pool *state_pool, struct state *state);
 
 /* Test the disk by a write within seconds, even if it is idle. */
 void chunk_disk_doubt(struct chunk_disk *disk);
 
-/*
- * Call it when a chunk's copy is damaged, which may mean that the whole disk is
+/* Call it when a chunk's copy is damaged, which may mean that the whole disk is
  * failing. The next tick tests the disk by a write. The disk is suspected until
- * that write has succeeded, or the disk is taken out of service.
- */
+ * that write has succeeded, or the disk is taken out of service. */
 void chunk_disk_suspect(struct chunk_disk *disk);
 bool chunk_disk_is_suspected(const struct chunk_disk *disk);
 

@@ -1,5 +1,4 @@
-/*
- * Deletes chunks that no file uses any more, when that is safe.
+/* Deletes chunks that no file uses any more, when that is safe.
  *
  * After a restart, the node may go back to an older checkpoint, whose files
  * still use such chunks. So a chunk is deleted only when a checkpoint at or
@@ -43,11 +42,9 @@ struct chunk_gc_deps {
 struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps);
 void chunk_gc_free(struct chunk_gc *gc);
 
-/*
- * Report that the log entry `index` has freed a chunk, or has ended a range of
+/* Report that the log entry `index` has freed a chunk, or has ended a range of
  * chunk ids that a node was given. These are the handlers for
- * state_events.freed and .expired.
- */
+ * state_events.freed and .expired. */
 void chunk_gc_freed(struct chunk_gc *gc, uint64_t chunk, uint64_t index);
 void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 		      uint64_t index);
@@ -57,18 +54,14 @@ void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
  * again. */
 void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk);
 
-/*
- * Returns true if the chunk is garbage: the cluster has given out its id, no
- * file uses it, and no log entry can use it any more.
- */
+/* Returns true if the chunk is garbage: the cluster has given out its id, no
+ * file uses it, and no log entry can use it any more. */
 bool chunk_gc_is_freed(struct kv *kv, uint64_t chunk);
 
-/*
- * Deletes these chunks at once. A majority of nodes must have freed them, in
+/* Deletes these chunks at once. A majority of nodes must have freed them, in
  * log entries that this node has not applied yet (D18). Does nothing while a
  * reader keeps the chunks of an earlier state (struct chunk_gc_hold).
- * Overwrites the array `chunks`.
- */
+ * Overwrites the array `chunks`. */
 void chunk_gc_delete_now(struct chunk_gc *gc, uint64_t *chunks, size_t count);
 
 /* Reports that a checkpoint at `index` is durable. */
@@ -78,41 +71,31 @@ void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);
  * UINT64_MAX, the initial value, means that no confirmation is needed. */
 void chunk_gc_agreed(struct chunk_gc *gc, uint64_t index);
 
-/*
- * Keeps the chunks that the state at an earlier log index uses, for a reader of
+/* Keeps the chunks that the state at an earlier log index uses, for a reader of
  * that state (F13). All other chunks are deleted as usual. The caller owns the
- * memory, and sets the first three fields.
- */
+ * memory, and sets the first three fields. */
 struct chunk_gc_hold {
 	uint64_t index;
 	/* the state at `index`; read on the loop's thread */
 	struct lmdbkv *env;
-	/*
-	 * True if a backup reads this state. The objects that this state uses
-	 * in the object store must then be kept too.
-	 */
+	/* True if a backup reads this state. The objects that this state uses
+	 * in the object store must then be kept too. */
 	bool is_view;
 
 	struct chunk_gc_hold *prev, *next;
 	struct chunk_gc_list kept;
 };
 
-/*
- * Begins to keep the chunks of the state at hold->index. No chunk that was
- * freed after that index may have been deleted yet.
- */
+/* Begins to keep the chunks of the state at hold->index. No chunk that was
+ * freed after that index may have been deleted yet. */
 void chunk_gc_hold(struct chunk_gc *gc, struct chunk_gc_hold *hold);
-/*
- * Stops keeping the chunks for `hold`; they are deleted after the next
- * checkpoint. A zeroed hold is ignored.
- */
+/* Stops keeping the chunks for `hold`; they are deleted after the next
+ * checkpoint. A zeroed hold is ignored. */
 void chunk_gc_release(struct chunk_gc *gc, struct chunk_gc_hold *hold);
 
 bool chunk_gc_is_held(const struct chunk_gc *gc);
-/*
- * Returns the oldest log index whose state a backup is reading (a hold with
- * is_view), or UINT64_MAX if there is none.
- */
+/* Returns the oldest log index whose state a backup is reading (a hold with
+ * is_view), or UINT64_MAX if there is none. */
 uint64_t chunk_gc_held_index(const struct chunk_gc *gc);
 
 /* Returns true if the list of freed chunks is less than half full. */
@@ -121,16 +104,12 @@ bool chunk_gc_has_room(const struct chunk_gc *gc);
 /* Returns true if a chunk did not fit into the list since the last call. */
 bool chunk_gc_take_overflow(struct chunk_gc *gc);
 
-/*
- * Returns the number of chunks that wait for deletion, except those known to be
- * kept by a chunk_gc_hold.
- */
+/* Returns the number of chunks that wait for deletion, except those known to be
+ * kept by a chunk_gc_hold. */
 uint64_t chunk_gc_waiting(const struct chunk_gc *gc);
 
-/*
- * Returns the size of the chunks that wait for deletion. Each chunk file counts
- * with the largest possible size.
- */
+/* Returns the size of the chunks that wait for deletion. Each chunk file counts
+ * with the largest possible size. */
 uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *gc);
 
 #endif

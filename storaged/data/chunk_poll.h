@@ -1,5 +1,4 @@
-/*
- * Lets a node with a full disk make room, by asking its peers about chunks.
+/* Lets a node with a full disk make room, by asking its peers about chunks.
  *
  * Such a node keeps small data that it could not write in memory. It drops that
  * data once a majority of the other nodes has it durably, or has freed it (D4).
@@ -18,10 +17,8 @@
 
 #define CHUNK_POLL_CHUNKS_MAX 1024u
 
-/*
- * A peer's answer: for each chunk that was asked about, whether the peer has
- * freed it, and whether it has it durably. Each byte is 1 or 0.
- */
+/* A peer's answer: for each chunk that was asked about, whether the peer has
+ * freed it, and whether it has it durably. Each byte is 1 or 0. */
 struct chunk_poll_facts {
 	uint8_t is_freed[CHUNK_POLL_CHUNKS_MAX];
 	uint8_t is_durable[CHUNK_POLL_CHUNKS_MAX];
@@ -43,12 +40,10 @@ struct chunk_poll {
 	bool is_stuck;
 	uint32_t open_count;  /* answers that have not come yet */
 	uint64_t peers_index; /* the highest index that a peer has applied */
-	/*
-	 * These two detect that the node no longer applies the log. At
+	/* These two detect that the node no longer applies the log. At
 	 * awaited_raw_ns, some peer had applied the log up to awaited_index.
 	 * This node is stuck if it does not reach that index within some
-	 * seconds.
-	 */
+	 * seconds. */
 	uint64_t awaited_index;
 	int64_t awaited_raw_ns;
 	size_t chunk_count;
@@ -69,10 +64,8 @@ void chunk_poll_tick(struct chunk_poll *poll, bool disk_full);
 bool chunk_poll_ask(struct chunk_poll *poll, const uint64_t *chunks,
 		    size_t count);
 
-/*
- * Answers a peer's question about these chunks. Syncs the pack files, which
- * hold small chunks, if that makes more of the chunks durable.
- */
+/* Answers a peer's question about these chunks. Syncs the pack files, which
+ * hold small chunks, if that makes more of the chunks durable. */
 void chunk_poll_answer(const struct chunk_poll *poll, const uint64_t *chunks,
 		       size_t count, struct chunk_poll_facts *facts);
 

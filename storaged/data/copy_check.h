@@ -1,5 +1,4 @@
-/*
- * Checks that the chunks on this disk have the hashes that the replicated state
+/* Checks that the chunks on this disk have the hashes that the replicated state
  * records (STORAGE.md E10a). The right id is not enough: a cluster that is
  * restored from disk images uses ids again.
  *
@@ -42,11 +41,9 @@ void copy_check_free(struct copy_check *check);
 enum copy_check_result copy_check_find(struct copy_check *check, uint64_t chunk,
 				       const uint8_t sha256[HASH_BYTES]);
 
-/*
- * Call it after COPY_CHECK_WRONG. Returns true if the chunk file has an intact
+/* Call it after COPY_CHECK_WRONG. Returns true if the chunk file has an intact
  * header with another hash. Such a file dates from before the cluster went back
- * to an earlier state, and is no sign of a failing disk.
- */
+ * to an earlier state, and is no sign of a failing disk. */
 bool copy_check_was_foreign(const struct copy_check *check);
 
 /* Forgets the last batch. Returns false if that batch is still under way; add

@@ -1,5 +1,4 @@
-/*
- * Counts the files with data that this disk lacks, for the status report.
+/* Counts the files with data that this disk lacks, for the status report.
  *
  * A count walks over all extents in short steps, with a twentieth of the event
  * loop's time. It begins only when somebody asks while chunks remain to be
@@ -25,12 +24,10 @@ struct missing_deps {
 struct missing *missing_new(const struct missing_deps *deps);
 void missing_free(struct missing *missing); /* may be NULL */
 
-/*
- * Returns the number of files with data that this disk lacks. The number is
+/* Returns the number of files with data that this disk lacks. The number is
  * from the last count, or from the running count if that is higher. The call
  * may begin a new count in the read transaction `kv`; a small tree is counted
- * at once.
- */
+ * at once. */
 uint64_t missing_files(struct missing *missing, struct kv *kv);
 
 #endif

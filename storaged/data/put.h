@@ -6,10 +6,8 @@
 
 struct put {
 	struct chunk_put chunk; /* has the results when done() is called */
-	/*
-	 * If true, the chunk is written but not synced, and the result OK means
-	 * only that. staging.h syncs it later.
-	 */
+	/* If true, the chunk is written but not synced, and the result OK means
+	 * only that. staging.h syncs it later. */
 	bool staged;
 	void (*done)(struct put *put);
 	struct put *prev, *next; /* private to the queue */

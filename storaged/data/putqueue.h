@@ -23,11 +23,9 @@ void putqueue_free(struct putqueue *queue);
  * and never from inside this call. */
 void putqueue_add(struct putqueue *queue, struct put *put);
 
-/*
- * Returns true if the disk of chunk_dir has finished no write for some seconds.
+/* Returns true if the disk of chunk_dir has finished no write for some seconds.
  * The disk may hang, but it may also just be spinning up. So it stays in
- * service, and its chunks still count as present.
- */
+ * service, and its chunks still count as present. */
 bool putqueue_is_stalled(const struct putqueue *queue);
 
 #endif

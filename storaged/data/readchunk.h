@@ -13,11 +13,9 @@ struct readchunk_deps {
 	struct fetch *fetch;
 };
 
-/*
- * With OK, `data` is the whole verified chunk, borrowed for the call. Errors:
+/* With OK, `data` is the whole verified chunk, borrowed for the call. Errors:
  * NOENT if the chunk is not here; CORRUPT if the copy here is damaged, and is
- * being replaced; CLOSED if its disk is out of service; NOMEM; IO.
- */
+ * being replaced; CLOSED if its disk is out of service; NOMEM; IO. */
 typedef void readchunk_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			    uint32_t bytes);
 

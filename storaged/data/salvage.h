@@ -23,10 +23,8 @@ struct salvage_deps {
 	struct cluster *cluster;
 	struct submit *submit;
 	struct counters *counters;
-	/*
-	 * Set this before submit_stop(), so that no further log command is
-	 * submitted.
-	 */
+	/* Set this before submit_stop(), so that no further log command is
+	 * submitted. */
 	bool has_stopped;
 };
 
@@ -36,19 +34,15 @@ struct salvage_deps {
 typedef void salvage_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			  const uint8_t *sha256);
 
-/*
- * Tries to rebuild a chunk from all nodes' damaged copies. `deps` is borrowed.
- * done() is called once, perhaps from inside this call.
- */
+/* Tries to rebuild a chunk from all nodes' damaged copies. `deps` is borrowed.
+ * done() is called once, perhaps from inside this call. */
 void salvage_start(const struct salvage_deps *deps, uint64_t chunk,
 		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		   salvage_done *done, void *ctx);
 
-/*
- * Reads whatever is left of this node's copy of a chunk, without checking it
+/* Reads whatever is left of this node's copy of a chunk, without checking it
  * (rawcopy.h). The bytes are borrowed for the call. Errors: NOENT, NOMEM.
- * done() is called once, perhaps from inside the call.
- */
+ * done() is called once, perhaps from inside the call. */
 typedef void salvage_image_done(void *ctx, enum rfs_err err, const void *image,
 				size_t bytes);
 void salvage_read_image(const struct salvage_deps *deps, uint64_t chunk,

@@ -1,5 +1,4 @@
-/*
- * Finds chunks on this disk that no file uses, and hands them to chunk_gc.h for
+/* Finds chunks on this disk that no file uses, and hands them to chunk_gc.h for
  * deletion.
  *
  * Such garbage is left by a stop of storaged, a restored state, an overflow of
@@ -37,11 +36,9 @@ struct sweep_deps {
 struct sweep *sweep_new(const struct sweep_deps *deps);
 void sweep_free(struct sweep *sweep);
 
-/*
- * is_caught_up says that this node has applied all entries that were committed
+/* is_caught_up says that this node has applied all entries that were committed
  * when its state was opened or restored. Before that, the node knows too
- * little, and treats no chunk as garbage.
- */
+ * little, and treats no chunk as garbage. */
 void sweep_set_caught_up(struct sweep *sweep, bool is_caught_up);
 
 /* Call it once a second. */

@@ -1,5 +1,4 @@
-/*
- * Stores large data on a majority of disks, before a log entry refers to it.
+/* Stores large data on a majority of disks, before a log entry refers to it.
  *
  * The data is cut into pieces where the file offset is a multiple of
  * upload_window_bytes(). Each piece becomes a chunk, with an id from this
@@ -40,22 +39,18 @@ struct upload_deps {
 
 /* Returns NULL if out of memory. */
 struct uploads *uploads_new(const struct upload_deps *deps);
-/*
- * Abandons all uploads; start no upload afterwards. uploads_stop() and
- * uploads_free() accept NULL.
- */
+/* Abandons all uploads; start no upload afterwards. uploads_stop() and
+ * uploads_free() accept NULL. */
 void uploads_stop(struct uploads *uploads);
 /* Call it when no answer of a worker or a peer can come any more. */
 void uploads_free(struct uploads *uploads);
 
 struct spread *uploads_spread(const struct uploads *uploads);
 
-/*
- * Reports the end of an upload. With OK, a log command may refer to the chunks
+/* Reports the end of an upload. With OK, a log command may refer to the chunks
  * in `pieces`. After NOSPC, NO_QUORUM or BUSY, nothing was or will be proposed
  * to the log. BUSY means that the disks wait for the object store to make room;
- * try again.
- */
+ * try again. */
 typedef void upload_done(void *ctx, enum rfs_err err,
 			 const struct command_piece *pieces, uint32_t count);
 
@@ -63,33 +58,25 @@ typedef void upload_done(void *ctx, enum rfs_err err,
 #define UPLOAD_WHOLE UINT64_MAX
 
 struct upload_mode {
-	/*
-	 * If true, the chunks are only written. They need a sync (group_sync.h)
-	 * before a log command may refer to them.
-	 */
+	/* If true, the chunks are only written. They need a sync (group_sync.h)
+	 * before a log command may refer to them. */
 	bool stages;
 	/* True if another upload follows, and both will be synced together. */
 	bool is_followed;
-	/*
-	 * True if the program's write(2) has already returned success. Refusing
-	 * the upload would then lose data.
-	 */
+	/* True if the program's write(2) has already returned success. Refusing
+	 * the upload would then lose data. */
 	bool is_accepted;
-	/*
-	 * True if this data is uploaded again, because its sync has failed on
-	 * some node.
-	 */
+	/* True if this data is uploaded again, because its sync has failed on
+	 * some node. */
 	bool is_repeated;
 };
 
-/*
- * Starts to store data on a majority of disks. `offset` is the data's position
+/* Starts to store data on a majority of disks. `offset` is the data's position
  * in the file. `bytes` is from 1 to COMMAND_CHUNK_MAX_BYTES. `block` is the
  * reference-counted buffer that has the data (proto/block.h), or NULL. With a
  * block, the upload takes a reference and the data must not change any more.
  * Otherwise the data is copied. done() is never called from inside this call.
- * The result is valid until done() is called.
- */
+ * The result is valid until done() is called. */
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
 			    struct upload_mode mode, upload_done *done,
@@ -101,12 +88,10 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 void upload_preview(struct uploads *uploads, uint64_t offset,
 		    const struct loan *data, size_t arrived_bytes);
 
-/*
- * Sets a callback for a slow upload. `slowed` is called many times a second,
+/* Sets a callback for a slow upload. `slowed` is called many times a second,
  * with the ctx of `done`, in two cases: while disks wait for the object store
  * to make room, and while the data crosses a slow link. While it returns true,
- * the upload may take longer than STORAGED_PATIENCE_NS.
- */
+ * the upload may take longer than STORAGED_PATIENCE_NS. */
 typedef bool upload_slowed(void *ctx);
 void upload_on_slowed(struct upload *upload, upload_slowed *slowed);
 

@@ -24,31 +24,23 @@
 #define BUNDLE_WIDE_SLOTS      256u
 #define BUNDLE_CHUNK_MAX_BYTES (1u << 20)
 
-/*
- * Where a chunk's header and data lie in its file, which may hold several
- * chunks.
- */
+/* Where a chunk's header and data lie in its file, which may hold several
+ * chunks. */
 struct bundle_slot {
 	uint64_t offset;
 	uint64_t bytes;
-	/*
-	 * False if the file has only this chunk; the slot is then the whole
-	 * file.
-	 */
+	/* False if the file has only this chunk; the slot is then the whole
+	 * file. */
 	bool is_shared;
 };
 
-/*
- * Returns where the chunk lies in a file of this size. In a mixed bundle, whose
- * chunks have different lengths, the chunk may end before its slot does.
- */
+/* Returns where the chunk lies in a file of this size. In a mixed bundle, whose
+ * chunks have different lengths, the chunk may end before its slot does. */
 struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes);
 bool bundle_is_mixed(uint64_t file_bytes);
 
-/*
- * Like bundle_slot_of(), but reads the chunk's header and cuts the slot to the
- * chunk's real length, unless the header is damaged. Blocks.
- */
+/* Like bundle_slot_of(), but reads the chunk's header and cuts the slot to the
+ * chunk's real length, unless the header is damaged. Blocks. */
 struct bundle_slot bundle_used_slot(int fd, uint64_t id, uint64_t file_bytes);
 
 /* Describes the chunks of a bundle that is being filled. */
@@ -58,11 +50,9 @@ struct bundle_plan {
 	uint32_t last_bytes;
 };
 
-/*
- * Returns the layout for a new bundle file that begins with this chunk.
+/* Returns the layout for a new bundle file that begins with this chunk.
  * may_be_wide allows the layout with BUNDLE_WIDE_SLOTS, which release 0.13
- * cannot read.
- */
+ * cannot read. */
 struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
 				   bool may_be_wide);
 
@@ -70,17 +60,13 @@ struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
  * bundle. */
 bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes);
 
-/*
- * Returns true if the bundle has no room for a further chunk. `count` is the
+/* Returns true if the bundle has no room for a further chunk. `count` is the
  * number of different chunks in it. The slots before that of the first chunk
- * (first_id) cannot be used.
- */
+ * (first_id) cannot be used. */
 bool bundle_plan_is_full(const struct bundle_plan *plan, uint32_t count);
 
-/*
- * These return the bundle file's size with its present chunks, and its size
- * with all chunks that may still be added.
- */
+/* These return the bundle file's size with its present chunks, and its size
+ * with all chunks that may still be added. */
 uint64_t bundle_file_bytes(const struct bundle_plan *plan);
 uint64_t bundle_file_bytes_max(const struct bundle_plan *plan);
 

@@ -17,8 +17,7 @@ struct changeset {
 	uint8_t *records;
 	size_t bytes;
 	size_t room_bytes;
-	/*
-	 * By how much these changes enlarge a full copy of the state (a base).
+	/* By how much these changes enlarge a full copy of the state (a base).
 	 */
 	int64_t grown_bytes;
 	/* Bytes of stored records that these changes make obsolete. */
@@ -29,10 +28,8 @@ struct changeset {
 void changeset_put(struct changeset *set, struct bytes key, struct bytes value);
 void changeset_delete(struct changeset *set, struct bytes key);
 
-/*
- * Reports the old record that a put or a delete replaces, so that grown_bytes
- * and dead_bytes take its size into account.
- */
+/* Reports the old record that a put or a delete replaces, so that grown_bytes
+ * and dead_bytes take its size into account. */
 void changeset_outdate(struct changeset *set, struct bytes key,
 		       struct bytes value);
 

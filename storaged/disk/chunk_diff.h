@@ -1,5 +1,4 @@
-/*
- * Compares the chunks of two copies of the replicated state.
+/* Compares the chunks of two copies of the replicated state.
  *
  * A node remembers which chunks on its disk match the hashes in its state. A
  * state from a peer may stem from another history of the cluster, which has

@@ -43,10 +43,8 @@ void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
 void chunkfile_sum(struct chunkfile *file, uint64_t id, const void *data,
 		   uint32_t bytes);
 
-/*
- * Encodes the chunk file's header. Returns its length without the zeros that
- * follow the table of checksums.
- */
+/* Encodes the chunk file's header. Returns its length without the zeros that
+ * follow the table of checksums. */
 size_t chunkfile_encode(const struct chunkfile *file,
 			uint8_t head[CHUNKFILE_HEAD_BYTES]);
 
@@ -58,21 +56,17 @@ RFS_MUST_USE enum rfs_err
 chunkfile_decode(const uint8_t head[CHUNKFILE_HEAD_BYTES], uint64_t id,
 		 struct chunkfile *file);
 
-/*
- * Verifies the checksums of `data`, which holds whole blocks from block number
+/* Verifies the checksums of `data`, which holds whole blocks from block number
  * `first` on. The chunk's last block may be short. Returns CORRUPT if a block
- * is damaged.
- */
+ * is damaged. */
 RFS_MUST_USE enum rfs_err chunkfile_check(const struct chunkfile *file,
 					  uint32_t first, const void *data,
 					  size_t bytes);
 
-/*
- * Fills *file from a header that was encoded elsewhere, with or without its
+/* Fills *file from a header that was encoded elsewhere, with or without its
  * trailing zeros. The SHA-256 is taken from the header, not computed. Returns
  * CORRUPT if the header is damaged, or if its id, length or a block checksum
- * does not match this data.
- */
+ * does not match this data. */
 RFS_MUST_USE enum rfs_err chunkfile_adopt(struct chunkfile *file,
 					  struct bytes head, uint64_t id,
 					  const void *data, uint32_t bytes);

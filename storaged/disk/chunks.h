@@ -25,18 +25,14 @@
 
 struct chunks;
 
-/*
- * Opens the chunk files in `dir`, which is created if it is absent. If `dir` is
+/* Opens the chunk files in `dir`, which is created if it is absent. If `dir` is
  * NULL, they are permanently out of service (see chunks_set_out()). Errors are
- * logged: IO, NOSPC, NOMEM.
- */
+ * logged: IO, NOSPC, NOMEM. */
 RFS_MUST_USE enum rfs_err chunks_open(const char *dir, struct chunks **chunks);
 void chunks_close(struct chunks *chunks);
 
-/*
- * While the chunk files are out of service, no access to their disk begins: no
- * chunk is found, and a put fails with IO. These three calls do not block.
- */
+/* While the chunk files are out of service, no access to their disk begins: no
+ * chunk is found, and a put fails with IO. These three calls do not block. */
 void chunks_set_out(struct chunks *chunks, bool is_out);
 bool chunks_are_out(const struct chunks *chunks);
 /* Returns a counter that grows with each chunk that is put or staged, and with
@@ -47,27 +43,21 @@ struct chunk_put {
 	uint64_t id;
 	const void *data; /* borrowed until chunks_put() returns */
 	uint32_t bytes;	  /* 1..CHUNKFILE_DATA_MAX */
-	/*
-	 * Optional, borrowed: an encoded chunk header for this data. If
+	/* Optional, borrowed: an encoded chunk header for this data. If
 	 * chunkfile_adopt() accepts it, the SHA-256 need not be computed again.
-	 * Otherwise it is ignored.
-	 */
+	 * Otherwise it is ignored. */
 	struct bytes head;
 	bool uncached; /* no reader is expected soon: bypass the page cache */
 	/* Replace an existing file even if it reads correctly now, because it
 	 * is known to be bad. */
 	bool replaces;
-	/*
-	 * True if the cluster gave this id to the node that sends the data. An
+	/* True if the cluster gave this id to the node that sends the data. An
 	 * existing chunk with this id and other content then dates from before
 	 * the cluster went back to an earlier state. That chunk is replaced,
-	 * provided that `head` matches the new data.
-	 */
+	 * provided that `head` matches the new data. */
 	bool supersedes;
-	/*
-	 * Allows chunks_stage() to begin a new shared file for this chunk in
-	 * the "wide" layout, which holds more chunks (bundle.h).
-	 */
+	/* Allows chunks_stage() to begin a new shared file for this chunk in
+	 * the "wide" layout, which holds more chunks (bundle.h). */
 	bool may_be_wide;
 	/* results */
 	/* OK if the chunk is durable; EXIST if other content has this id; IO;
@@ -76,43 +66,34 @@ struct chunk_put {
 	uint8_t sha256[HASH_BYTES]; /* the hash of the stored data */
 };
 
-/*
- * Writes these chunks, and makes them durable together. A chunk that is here
+/* Writes these chunks, and makes them durable together. A chunk that is here
  * already with equal content gets OK. A damaged chunk is replaced, unless its
- * stored header has another hash than the new data.
- */
+ * stored header has another hash than the new data. */
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
-/*
- * Several chunks share one file (a bundle), which is synced after the last of
+/* Several chunks share one file (a bundle), which is synced after the last of
  * them. The file is also synced whenever this many chunks are unsynced; that
  * happens once for a full group of chunks. Without this early sync, a virtual
  * disk would cache all the data until the final sync. The final sync would then
- * take longer, and a program may be waiting for it.
- */
+ * take longer, and a program may be waiting for it. */
 #define CHUNKS_UNSYNCED_MAX 36u
 
 struct chunk_bundle;
 
-/*
- * Writes a chunk into *bundle, a file for several chunks, without a sync. So OK
+/* Writes a chunk into *bundle, a file for several chunks, without a sync. So OK
  * only says that the chunk is written. *bundle begins as NULL, and is for one
  * thread at a time. A chunk that does not fit (bundle_plan_add()) gets its own
- * file and its own syncs.
- */
+ * file and its own syncs. */
 void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 		  struct chunk_put *put);
 
-/*
- * Syncs the chunks that chunks_stage() has written into the bundle, and gives
+/* Syncs the chunks that chunks_stage() has written into the bundle, and gives
  * them their file names. chunks_was_put() tells which succeeded. Frees the
- * bundle, which may be NULL.
- */
+ * bundle, which may be NULL. */
 void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle);
 
-/*
- * A "blank" is an empty file that was created and synced in advance. Chunks
+/* A "blank" is an empty file that was created and synced in advance. Chunks
  * that are written into a blank need no sync of a directory, because
  * chunks_open() would give them their names again after a crash.
  *
@@ -159,11 +140,9 @@ RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 				      uint32_t *bytes,
 				      uint8_t sha256[HASH_BYTES]);
 
-/*
- * Opens the chunk's file past the page cache, for reading a damaged copy
+/* Opens the chunk's file past the page cache, for reading a damaged copy
  * (rawcopy.h). *slot gets the chunk's position in the file. Returns the
- * descriptor, or -1 with errno set.
- */
+ * descriptor, or -1 with errno set. */
 int chunks_open_raw(const struct chunks *chunks, uint64_t id,
 		    struct bundle_slot *slot);
 
@@ -196,18 +175,14 @@ void chunks_each(struct chunks *chunks,
 uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 		     void (*call)(void *ctx, uint64_t id), void *ctx);
 
-/*
- * Get and set the total length of all chunk files. chunks_set_bytes() or a walk
+/* Get and set the total length of all chunk files. chunks_set_bytes() or a walk
  * over all chunks sets this total, and later writes and deletions adjust it.
- * These two calls do not block.
- */
+ * These two calls do not block. */
 uint64_t chunks_bytes(const struct chunks *chunks);
 void chunks_set_bytes(struct chunks *chunks, uint64_t bytes);
 
-/*
- * Returns the directory's descriptor for disk_free_bytes(), or -1 if the disk
- * is out of service. The caller must not close it.
- */
+/* Returns the directory's descriptor for disk_free_bytes(), or -1 if the disk
+ * is out of service. The caller must not close it. */
 int chunks_dir_fd(const struct chunks *chunks);
 
 #endif

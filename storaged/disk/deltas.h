@@ -32,8 +32,7 @@ struct deltas;
 struct deltas *deltas_new(struct snapshots *snapshots);
 void deltas_free(struct deltas *deltas); /* may be NULL */
 
-/*
- * Call it whenever the database `env` or the checkpoint files were replaced. It
+/* Call it whenever the database `env` or the checkpoint files were replaced. It
  * finds the last full copy of the state (the base) and the last checkpoint. It
  * also finds the position in the change files that matches `env`.
  *
@@ -46,35 +45,27 @@ void deltas_free(struct deltas *deltas); /* may be NULL */
 RFS_MUST_USE enum rfs_err deltas_follow(struct deltas *deltas,
 					struct lmdbkv *env);
 
-/*
- * Appends the changes of a transaction that is about to be committed, as one
+/* Appends the changes of a transaction that is about to be committed, as one
  * frame. The frame counts only after deltas_committed(). Errors: IO, NOSPC,
- * NOMEM.
- */
+ * NOMEM. */
 RFS_MUST_USE enum rfs_err deltas_append(struct deltas *deltas,
 					const struct changeset *set,
 					uint64_t index, struct totals totals);
 void deltas_committed(struct deltas *deltas);
 
-/*
- * Preallocates `bytes` at the end of the change file, as far as the disk has
- * room. deltas_split() preallocates the same amount in its new file.
- */
+/* Preallocates `bytes` at the end of the change file, as far as the disk has
+ * room. deltas_split() preallocates the same amount in its new file. */
 void deltas_keep_room(struct deltas *deltas, uint64_t bytes);
 
-/*
- * A checkpoint in progress, which makes the committed state durable. It takes
+/* A checkpoint in progress, which makes the committed state durable. It takes
  * three calls: deltas_sync_begin(), _run() and _end(). Only one may run at a
- * time.
- */
+ * time. */
 struct deltas_sync {
 	int dir_fd;
 	int frames_fd;
 	int note_fd;
-	/*
-	 * An earlier sync may have failed, so the changes since `from` must be
-	 * written again.
-	 */
+	/* An earlier sync may have failed, so the changes since `from` must be
+	 * written again. */
 	bool is_in_doubt;
 	struct changefile_mark from;
 	struct changefile_note note;
@@ -84,52 +75,41 @@ struct deltas_sync {
 	enum rfs_err err;
 };
 
-/*
- * Starts a new change file, so that a full copy of the committed state can
+/* Starts a new change file, so that a full copy of the committed state can
  * replace all earlier files. deltas_sync_begin() must follow at once, unless
  * deltas_have_gap() is true. After an error (IO, NOSPC), nothing has changed.
  */
 RFS_MUST_USE enum rfs_err deltas_split(struct deltas *deltas);
 
-/*
- * The three steps of a checkpoint. deltas_have_gap() must be false, and `env`
+/* The three steps of a checkpoint. deltas_have_gap() must be false, and `env`
  * must have no write transaction. deltas_sync_begin() only fills *sync, which
  * stays valid until the next split, checkpoint or restore. deltas_sync_run()
  * blocks, and may run on any thread. Skip it if the pack files of small chunks
- * could not be synced (D1). deltas_sync_end() returns the outcome.
- */
+ * could not be synced (D1). deltas_sync_end() returns the outcome. */
 void deltas_sync_begin(struct deltas *deltas, struct lmdbkv *env,
 		       struct deltas_sync *sync);
 void deltas_sync_run(struct deltas_sync *sync);
 RFS_MUST_USE enum rfs_err deltas_sync_end(struct deltas *deltas,
 					  const struct deltas_sync *sync);
 
-/*
- * Call it when a new full copy of the state (the base) is in place. That copy
- * must show the state as it was at the last deltas_split().
- */
+/* Call it when a new full copy of the state (the base) is in place. That copy
+ * must show the state as it was at the last deltas_split(). */
 void deltas_rebased(struct deltas *deltas, const struct snapshot_meta *base);
 
 bool deltas_have_gap(const struct deltas *deltas);
 
-/*
- * These describe the last full copy of the state (the base) and the last
+/* These describe the last full copy of the state (the base) and the last
  * checkpoint; the index is 0 if there is none. A checkpoint has no hash, and
- * its `bytes` estimate the size of a full copy at its index.
- */
+ * its `bytes` estimate the size of a full copy at its index. */
 const struct snapshot_meta *deltas_base(const struct deltas *deltas);
 const struct snapshot_meta *deltas_checkpoint(const struct deltas *deltas);
 
-/*
- * Returns the file system's counters and settings (struct meta, encoded) as of
- * the last checkpoint. The result is empty if they are not known.
- */
+/* Returns the file system's counters and settings (struct meta, encoded) as of
+ * the last checkpoint. The result is empty if they are not known. */
 struct bytes deltas_checkpoint_meta(const struct deltas *deltas);
 
-/*
- * Returns the position after the last change that was written. The log index
- * and the sizes in the result describe the committed state.
- */
+/* Returns the position after the last change that was written. The log index
+ * and the sizes in the result describe the committed state. */
 const struct changefile_mark *deltas_tail(const struct deltas *deltas);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Writes a new file past the page cache (O_DIRECT).
+/* Writes a new file past the page cache (O_DIRECT).
  *
  * The kernel then allocates no page for each 4 KiB, and evicts nothing from the
  * cache. The content is first copied into a buffer of one huge page. That

@@ -13,8 +13,7 @@
 
 #include "common/err.h"
 
-/*
- * Opens the directory dir_fd/name. If it is absent, creates it with mode 0700
+/* Opens the directory dir_fd/name. If it is absent, creates it with mode 0700
  * and makes it durable. dir_fd may be AT_FDCWD. Errors are logged: IO, NOSPC.
  */
 RFS_MUST_USE enum rfs_err disk_open_dir(int dir_fd, const char *name,
@@ -49,18 +48,14 @@ DIR *disk_list(int dir_fd);
 uint64_t disk_unused_bytes(int fd);
 uint64_t disk_total_bytes(int fd);
 
-/*
- * Returns the free space that file data can use. That is disk_unused_bytes(),
+/* Returns the free space that file data can use. That is disk_unused_bytes(),
  * or less if the file system is short of inodes. Each MiB of data needs one
- * inode.
- */
+ * inode. */
 uint64_t disk_free_bytes(int fd);
 bool disk_lacks_inodes(int fd);
-/*
- * Returns true if there are enough free inodes to create a file or directory
+/* Returns true if there are enough free inodes to create a file or directory
  * before it is needed. On a full disk, such a file would take an inode that a
- * removal has just freed.
- */
+ * removal has just freed. */
 bool disk_has_spare_inodes(int fd);
 
 /* Returns true if this file system frees the blocks of a removed file only

@@ -14,22 +14,17 @@
 struct disks {
 	uint32_t count;
 	struct disks_entry {
-		/*
-		 * A descriptor on this file system, for the functions in disk.h
-		 * that measure free space.
-		 */
+		/* A descriptor on this file system, for the functions in disk.h
+		 * that measure free space. */
 		int fd;
-		/*
-		 * The name of its folder in data_dir; NULL if this entry is for
-		 * chunk_dir.
-		 */
+		/* The name of its folder in data_dir; NULL if this entry is for
+		 * chunk_dir. */
 		const char *dir;
 		struct cow_disk cow;
 	} list[DISKS_MAX];
 };
 
-/*
- * Finds the file systems of the node's folders. `dir` is data_dir/storaged, and
+/* Finds the file systems of the node's folders. `dir` is data_dir/storaged, and
  * dir_fd is its descriptor, which stays borrowed and becomes the first entry.
  */
 void disks_find(struct disks *disks, const char *dir, int dir_fd);

@@ -1,5 +1,4 @@
-/*
- * Remembers the newest format number among the log commands that this node has
+/* Remembers the newest format number among the log commands that this node has
  * applied.
  *
  * That number is the cluster's version (log/version.h). A node stops at a
@@ -17,21 +16,15 @@
 
 #define FORMAT_KEY 0xfe
 
-/*
- * Every node can apply log commands of this format. It is the format of the
- * oldest release that may be a peer (RAFTFS_OLDEST_PEER).
- */
+/* Every node can apply log commands of this format. It is the format of the
+ * oldest release that may be a peer (RAFTFS_OLDEST_PEER). */
 #define FORMAT_OLDEST 26u
-/*
- * A new cluster begins with at least this format of log commands. The features
- * of later formats only make the cluster faster.
- */
+/* A new cluster begins with at least this format of log commands. The features
+ * of later formats only make the cluster faster. */
 #define FORMAT_FOUNDING 27u
 
-/*
- * Returns the newest applied command format that `kv` records, or 0 if it
- * records none.
- */
+/* Returns the newest applied command format that `kv` records, or 0 if it
+ * records none. */
 uint32_t format_load(struct kv *kv);
 
 /* Records the format of a command that is being applied, if it is newer than

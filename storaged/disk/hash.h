@@ -11,10 +11,8 @@
 
 #define HASH_BYTES 32
 
-/*
- * Computes the SHA-256 of the data. Any thread may call it. It returns no
- * error: if OpenSSL fails, a CHECK() aborts the process.
- */
+/* Computes the SHA-256 of the data. Any thread may call it. It returns no
+ * error: if OpenSSL fails, a CHECK() aborts the process. */
 void hash_bytes(const void *data, size_t bytes, uint8_t hash[HASH_BYTES]);
 
 /* Returns true if the data has this hash. Any thread. The process remembers the

@@ -20,11 +20,9 @@ void hash_lanes(const struct bytes *messages, uint32_t count,
  * call measures both for about a millisecond. */
 uint32_t hash_lanes_count_min(void);
 
-/*
- * Cuts the data into slices of slice_bytes, and computes the SHA-256 of each
+/* Cuts the data into slices of slice_bytes, and computes the SHA-256 of each
  * slice. The last slice may be short. slice_bytes must be a multiple of
- * HASH_BLOCK_BYTES. Uses hash_lanes() or hash_bytes(), whichever is faster.
- */
+ * HASH_BLOCK_BYTES. Uses hash_lanes() or hash_bytes(), whichever is faster. */
 void hash_lanes_slices(const uint8_t *data, size_t bytes, size_t slice_bytes,
 		       uint8_t (*hashes)[HASH_BYTES]);
 

@@ -36,28 +36,22 @@ void pack_counts_remove(struct pack_counts *counts, uint32_t data_bytes);
 
 /* --- any thread --- */
 
-/*
- * Writes the index file of the pack with this number. `places` has the location
+/* Writes the index file of the pack with this number. `places` has the location
  * of each record, and is sorted by id as a side effect. Errors: IO, NOSPC,
- * NOMEM.
- */
+ * NOMEM. */
 RFS_MUST_USE enum rfs_err indexfile_write(int dir_fd, uint32_t number,
 					  uint64_t pack_bytes,
 					  struct pack_place *places,
 					  uint32_t count);
 
-/*
- * Removes the index file of the pack with this number. Returns false if the
- * file is still there.
- */
+/* Removes the index file of the pack with this number. Returns false if the
+ * file is still there. */
 bool indexfile_remove(int dir_fd, uint32_t number);
 
 struct indexfile_deletions;
 
-/*
- * Writes into an index file which of its records are deleted. It does not sync,
- * because a lost write only brings deleted records back.
- */
+/* Writes into an index file which of its records are deleted. It does not sync,
+ * because a lost write only brings deleted records back. */
 void indexfile_write_deletions(int dir_fd,
 			       const struct indexfile_deletions *deletions);
 
@@ -69,10 +63,8 @@ struct indexfile_cache *indexfile_cache_new(int dir_fd);
 
 struct indexfile;
 
-/*
- * Opens the index file of the pack with this number, and fills *counts. Returns
- * CORRUPT if the index was made for a pack whose length was not pack_bytes.
- */
+/* Opens the index file of the pack with this number, and fills *counts. Returns
+ * CORRUPT if the index was made for a pack whose length was not pack_bytes. */
 RFS_MUST_USE enum rfs_err indexfile_open(struct indexfile_cache *cache,
 					 uint32_t number, uint64_t pack_bytes,
 					 struct pack_counts *counts,
@@ -90,10 +82,8 @@ RFS_MUST_USE enum rfs_err indexfile_find(struct indexfile *index, uint64_t id,
 					 struct pack_place *place,
 					 uint32_t *entry);
 
-/*
- * Fills `places` with the locations of all records that are not deleted.
- * `count` must be the number of those records.
- */
+/* Fills `places` with the locations of all records that are not deleted.
+ * `count` must be the number of those records. */
 RFS_MUST_USE enum rfs_err indexfile_list(struct indexfile *index,
 					 struct pack_place *places,
 					 uint32_t count);
@@ -102,12 +92,10 @@ RFS_MUST_USE enum rfs_err indexfile_list(struct indexfile *index,
 RFS_MUST_USE enum rfs_err indexfile_delete(struct indexfile *index,
 					   uint32_t entry);
 
-/*
- * Returns a copy of the bitmap of deleted records, for
+/* Returns a copy of the bitmap of deleted records, for
  * indexfile_write_deletions(), if many records were deleted since the last
  * copy. With `even_few`, one new deletion is enough. Otherwise returns NULL.
- * Release the copy with free().
- */
+ * Release the copy with free(). */
 struct indexfile_deletions *
 indexfile_take_deletions(struct indexfile *index,
 			 const struct pack_counts *counts, bool even_few);

@@ -14,20 +14,16 @@
 
 struct journalfile;
 
-/*
- * Loads the saved records into `journal`, which must be empty, up to the log
+/* Loads the saved records into `journal`, which must be empty, up to the log
  * index `applied`. dir_fd and journal are borrowed. When the file has reached
- * file_bytes, a new file is begun. Returns NULL if out of memory.
- */
+ * file_bytes, a new file is begun. Returns NULL if out of memory. */
 struct journalfile *journalfile_open(int dir_fd, uint64_t file_bytes,
 				     struct journal *journal, uint64_t applied);
 void journalfile_close(struct journalfile *file);
 
-/*
- * Appends the journal's new records, up to the log index `applied`, to the
+/* Appends the journal's new records, up to the log index `applied`, to the
  * file. Call it before the state database commits these log entries, because a
- * restart does not apply them again.
- */
+ * restart does not apply them again. */
 void journalfile_save(struct journalfile *file, uint64_t applied);
 
 /* Removes the files of a closed journal, to free their blocks and inodes. */

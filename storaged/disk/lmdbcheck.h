@@ -24,8 +24,7 @@
 
 struct lmdbcheck;
 
-/*
- * Opens the last committed version of the LMDB file for a check. If the file is
+/* Opens the last committed version of the LMDB file for a check. If the file is
  * being written, also call lmdbkv_pin(), with no commit between the two calls.
  * Keep that pin for the whole check, so that LMDB does not reuse the version's
  * pages.
@@ -36,11 +35,9 @@ struct lmdbcheck;
 RFS_MUST_USE enum rfs_err lmdbcheck_open(const char *path,
 					 struct lmdbcheck **check);
 
-/*
- * Checks all records, and calls go_on() now and then. If go_on() returns false,
+/* Checks all records, and calls go_on() now and then. If go_on() returns false,
  * the check ends with BUSY. Other errors: VERSION for records without checksums
- * (migrate.h); CORRUPT (logged).
- */
+ * (migrate.h); CORRUPT (logged). */
 RFS_MUST_USE enum rfs_err lmdbcheck_run(struct lmdbcheck *check,
 					bool (*go_on)(void *ctx), void *ctx);
 
@@ -52,10 +49,8 @@ void lmdbcheck_close(struct lmdbcheck *check);
 RFS_MUST_USE enum rfs_err lmdbcheck_file(const char *path,
 					 const atomic_bool *stop);
 
-/*
- * A go_on() callback for lmdbcheck_run(). `stop` points to an atomic_bool, or
- * is NULL. Returns true until that flag is set.
- */
+/* A go_on() callback for lmdbcheck_run(). `stop` points to an atomic_bool, or
+ * is NULL. Returns true until that flag is set. */
 bool lmdbcheck_unless_stopped(void *stop);
 
 /* Returns true if two addresses lie in the same 4 KiB of the map. Keys in

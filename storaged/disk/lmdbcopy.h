@@ -1,5 +1,4 @@
-/*
- * Copies an LMDB environment into a file whose pages are full.
+/* Copies an LMDB environment into a file whose pages are full.
  *
  * LMDB splits a full page in the middle, unless the new key is the last key of
  * that page. New inode numbers and directory cookies rise, but records of other

@@ -1,5 +1,4 @@
-/*
- * Implements the ordered key-value interface of storaged's core (struct kv) on
+/* Implements the ordered key-value interface of storaged's core (struct kv) on
  * LMDB.
  *
  * LMDB has no checksums, so this module adds one to every record. It also keeps
@@ -39,12 +38,10 @@ struct lmdbkv;
 struct MDB_txn;
 struct changeset;
 
-/*
- * Opens or creates the LMDB file. map_bytes is the address space to map, not
+/* Opens or creates the LMDB file. map_bytes is the address space to map, not
  * disk space; a larger file gets a larger map. A damaged file can crash LMDB,
  * so test a doubtful file first (lmdbtrial.h). Errors are logged with the path:
- * IO, NOSPC, CORRUPT; VERSION if the file has no checksums (migrate.h).
- */
+ * IO, NOSPC, CORRUPT; VERSION if the file has no checksums (migrate.h). */
 RFS_MUST_USE enum rfs_err lmdbkv_open(const char *path, uint64_t map_bytes,
 				      struct lmdbkv **env);
 
@@ -59,10 +56,8 @@ RFS_MUST_USE enum rfs_err lmdbkv_open_readonly(const char *path,
 RFS_MUST_USE enum rfs_err lmdbkv_open_scratch(const char *path,
 					      struct lmdbkv **env);
 
-/*
- * Closes the file. No transaction and no lmdbkv_copy() may be under way.
- * Accepts NULL.
- */
+/* Closes the file. No transaction and no lmdbkv_copy() may be under way.
+ * Accepts NULL. */
 void lmdbkv_close(struct lmdbkv *env);
 
 /* After lmdbkv_on_busy(), a write transaction calls busy(ctx) after every
@@ -77,28 +72,21 @@ RFS_MUST_USE enum rfs_err lmdbkv_begin_read(struct lmdbkv *env, struct kv *kv);
 void lmdbkv_end_read(struct lmdbkv *env, struct kv *kv);
 RFS_MUST_USE enum rfs_err lmdbkv_begin_write(struct lmdbkv *env,
 					     struct kv *kv);
-/*
- * Sets up *kv to read inside the open write transaction, so that it sees the
- * uncommitted changes. Call lmdbkv_end_read() before the next write.
- */
+/* Sets up *kv to read inside the open write transaction, so that it sees the
+ * uncommitted changes. Call lmdbkv_end_read() before the next write. */
 void lmdbkv_read_written(struct lmdbkv *env, struct kv *kv);
-/*
- * Commits the write transaction. After an error (IO or NOSPC, logged), the
- * database is unchanged.
- */
+/* Commits the write transaction. After an error (IO or NOSPC, logged), the
+ * database is unchanged. */
 RFS_MUST_USE enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv);
 void lmdbkv_abort(struct lmdbkv *env, struct kv *kv);
 
-/*
- * Returns true if at least spare_bytes of LMDB's memory map are certainly free.
+/* Returns true if at least spare_bytes of LMDB's memory map are certainly free.
  */
 bool lmdbkv_has_room(const struct lmdbkv *env, uint64_t spare_bytes);
 
-/*
- * Grows the memory map if less than spare_bytes of it are certainly free. LMDB
+/* Grows the memory map if less than spare_bytes of it are certainly free. LMDB
  * moves the map for that, so no transaction and no lmdbkv_pin() may be open in
- * that case. Errors: IO (logged), CORRUPT.
- */
+ * that case. Errors: IO (logged), CORRUPT. */
 RFS_MUST_USE enum rfs_err lmdbkv_make_room(struct lmdbkv *env,
 					   uint64_t spare_bytes);
 
@@ -112,49 +100,37 @@ struct lmdbkv_pages lmdbkv_pages(const struct lmdbkv *env);
  * emptied when a transaction ends. */
 void lmdbkv_record(struct lmdbkv *env, struct changeset *set);
 
-/*
- * Passes the changes that the write transaction holds in memory on to LMDB,
+/* Passes the changes that the write transaction holds in memory on to LMDB,
  * without a commit. This also updates the change set of lmdbkv_record() and
- * lmdbkv_totals(). After an error, the transaction can only be aborted.
- */
+ * lmdbkv_totals(). After an error, the transaction can only be aborted. */
 RFS_MUST_USE enum rfs_err lmdbkv_flush(struct lmdbkv *env, struct kv *kv);
 
-/*
- * Asks the kernel to read the file into the page cache (disk_prefetch()). Call
- * it before reading all records.
- */
+/* Asks the kernel to read the file into the page cache (disk_prefetch()). Call
+ * it before reading all records. */
 void lmdbkv_prefetch(struct lmdbkv *env);
 
-/*
- * Allocates `bytes` of disk space after the end of the file, so that the file
- * can grow on a full disk (disk_keep_room()).
- */
+/* Allocates `bytes` of disk space after the end of the file, so that the file
+ * can grow on a full disk (disk_keep_room()). */
 void lmdbkv_keep_room(struct lmdbkv *env, uint64_t bytes);
 
-/*
- * Returns the number of records and the sum of their checksums, as of the last
- * flush or commit.
- */
+/* Returns the number of records and the sum of their checksums, as of the last
+ * flush or commit. */
 struct totals lmdbkv_totals(const struct lmdbkv *env);
 
 /* Returns true if a record, or the order of keys, was found damaged since the
  * file was opened. */
 bool lmdbkv_is_damaged(const struct lmdbkv *env);
 
-/*
- * A pin preserves the last committed version of the database, so that another
+/* A pin preserves the last committed version of the database, so that another
  * thread can copy or check it. Until lmdbkv_unpin(), LMDB does not reuse that
  * version's pages, so the file grows with each commit. Pin and unpin on the
  * event loop's thread. In between, the map must not grow, and the environment
- * must not be closed. Errors of lmdbkv_pin(): CORRUPT, IO (logged).
- */
+ * must not be closed. Errors of lmdbkv_pin(): CORRUPT, IO (logged). */
 struct lmdbkv_pin {
 	struct lmdbkv *env;
 	struct MDB_txn *txn;
-	/*
-	 * The descriptor that LMDB itself uses for the file. Never move its
-	 * offset, because a commit seeks and then writes.
-	 */
+	/* The descriptor that LMDB itself uses for the file. Never move its
+	 * offset, because a commit seeks and then writes. */
 	int fd;
 };
 RFS_MUST_USE enum rfs_err lmdbkv_pin(struct lmdbkv *env,

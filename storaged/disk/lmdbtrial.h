@@ -1,5 +1,4 @@
-/*
- * Tests an LMDB file that may be damaged, before storaged starts to use it.
+/* Tests an LMDB file that may be damaged, before storaged starts to use it.
  *
  * A child process works on a copy, so a crash, an assertion of LMDB or an
  * endless loop only gives the answer "damaged". The child checks all records

@@ -1,5 +1,4 @@
-/*
- * An in-memory hash table that finds a record in one pack (a file of many small
+/* An in-memory hash table that finds a record in one pack (a file of many small
  * chunks) by the record's id.
  *
  * A full disk has no room for index files, and then every small file of the
@@ -35,10 +34,8 @@ void packindex_fini(struct packindex *index);
 RFS_MUST_USE enum rfs_err packindex_set(struct packindex *index,
 					const struct pack_place *place);
 
-/*
- * Returns the location of the record with this id, or NULL. The pointer is
- * valid until the index changes.
- */
+/* Returns the location of the record with this id, or NULL. The pointer is
+ * valid until the index changes. */
 const struct pack_place *packindex_find(const struct packindex *index,
 					uint64_t id);
 

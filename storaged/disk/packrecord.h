@@ -27,10 +27,8 @@ struct packrecord_head {
 /* Returns the size in the file of a record that has data_bytes of data. */
 uint64_t packrecord_bytes(uint32_t data_bytes);
 
-/*
- * Encodes a record, with head and data, into `image`. `image` must have
- * packrecord_bytes(bytes) bytes, all zero.
- */
+/* Encodes a record, with head and data, into `image`. `image` must have
+ * packrecord_bytes(bytes) bytes, all zero. */
 void packrecord_make(uint8_t *image, uint64_t id, const void *data,
 		     uint32_t bytes);
 
@@ -41,10 +39,8 @@ bool packrecord_head(const uint8_t image[PACKRECORD_HEAD_BYTES],
 /* Returns true if head and data are what was written for this id. */
 bool packrecord_is_sound(const uint8_t *image, uint64_t id, uint32_t bytes);
 
-/*
- * A read buffer for packrecord_find(), which scans a pack file for record
- * heads. Set `fd`, and zero the other fields.
- */
+/* A read buffer for packrecord_find(), which scans a pack file for record
+ * heads. Set `fd`, and zero the other fields. */
 struct packrecord_reader {
 	int fd;
 	uint32_t bad_count; /* reads of a sector that failed */

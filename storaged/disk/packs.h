@@ -53,12 +53,10 @@ struct packs_usage {
 	uint64_t records_in_memory; /* records of packs without an index file */
 };
 
-/*
- * Opens the pack files in `dir`, which is made if absent. A pack counts as full
+/* Opens the pack files in `dir`, which is made if absent. A pack counts as full
  * at pack_bytes, or at a 32nd of the disk's size. If a pack ends in a partly
  * written record, nothing more is appended to that pack. Blocks. Errors are
- * logged: IO, NOSPC, NOMEM.
- */
+ * logged: IO, NOSPC, NOMEM. */
 RFS_MUST_USE enum rfs_err packs_open(const char *dir, uint64_t pack_bytes,
 				     struct packs **packs);
 void packs_close(struct packs *packs);
@@ -67,18 +65,14 @@ void packs_close(struct packs *packs);
  * the next opening scans nothing. Blocks. A failure costs only that scan. */
 void packs_finish(struct packs *packs);
 
-/*
- * Returns the summary of which chunks this node is known to have (packnote.h).
- * Other modules read and change it, and each sync of the packs saves it.
- */
+/* Returns the summary of which chunks this node is known to have (packnote.h).
+ * Other modules read and change it, and each sync of the packs saves it. */
 struct packnote *packs_note(struct packs *packs);
 
-/*
- * Adds to *ids the "doubts": ids whose records may have been lost, damaged or
+/* Adds to *ids the "doubts": ids whose records may have been lost, damaged or
  * given up since the last call. Returns false if there are none. Until this
  * call takes them, each sync saves these ids as possibly missing
- * (packnote.unproven).
- */
+ * (packnote.unproven). */
 bool packs_take_doubts(struct packs *packs, struct id_spans *ids);
 bool packs_have_doubts(const struct packs *packs);
 
@@ -93,8 +87,7 @@ RFS_MUST_USE enum rfs_err packs_put(struct packs *packs, uint64_t id,
 RFS_MUST_USE enum rfs_err packs_replace(struct packs *packs, uint64_t id,
 					const void *data, uint32_t bytes);
 
-/*
- * Like packs_put(), for data that came in a Raft log entry. A small record is
+/* Like packs_put(), for data that came in a Raft log entry. A small record is
  * only buffered. packs_flush() writes it, and so does any other call that needs
  * it in its file; packs_close() does not.
  *
@@ -107,33 +100,25 @@ void packs_put_later(struct packs *packs, uint64_t id, const void *data,
 		     uint32_t bytes);
 void packs_flush(struct packs *packs);
 
-/*
- * Call it once a second. It keeps disk space allocated for a compaction
+/* Call it once a second. It keeps disk space allocated for a compaction
  * (packspare.h). If the disk has room, it writes the records that wait in
  * memory. Records that have waited for some seconds may use all of
  * reserve_bytes, the space that is otherwise kept free. Returns CORRUPT if a
- * record that was not synced is damaged; the log must then be applied again.
- */
+ * record that was not synced is damaged; the log must then be applied again. */
 RFS_MUST_USE enum rfs_err packs_tick(struct packs *packs,
 				     uint64_t reserve_bytes, bool is_full);
 
-/*
- * Writes all records that wait in memory for disk space. Returns false if a
- * write fails.
- */
+/* Writes all records that wait in memory for disk space. Returns false if a
+ * write fails. */
 bool packs_write_all(struct packs *packs);
 
-/*
- * Drops a record that waits in memory for disk space. packs_take_doubts() will
- * report its id as possibly lost. Returns false if no such record waits.
- */
+/* Drops a record that waits in memory for disk space. packs_take_doubts() will
+ * report its id as possibly lost. Returns false if no such record waits. */
 bool packs_give_up(struct packs *packs, uint64_t id);
 
-/*
- * An "unwritten" record waits in memory for disk space. packs_least_unwritten()
+/* An "unwritten" record waits in memory for disk space. packs_least_unwritten()
  * returns the lowest id of such a record, or UINT64_MAX if there is none.
- * packs_list_unwritten() lists the ids of the oldest such records.
- */
+ * packs_list_unwritten() lists the ids of the oldest such records. */
 bool packs_is_unwritten(const struct packs *packs, uint64_t id);
 uint64_t packs_least_unwritten(const struct packs *packs);
 size_t packs_list_unwritten(const struct packs *packs, uint64_t *ids,
@@ -170,12 +155,10 @@ RFS_MUST_USE enum rfs_err packs_find(struct packs *packs, uint64_t id,
 				     struct packs_record *record);
 RFS_MUST_USE enum rfs_err packs_read(struct packs_record *record, void *data);
 
-/*
- * These two let rawcopy.h read a record past the page cache. packs_locate()
+/* These two let rawcopy.h read a record past the page cache. packs_locate()
  * returns the record's pack and offset, or all zeros if the record is not here.
  * packs_open_raw() returns a descriptor of that pack, from
- * disk_open_uncached().
- */
+ * disk_open_uncached(). */
 struct pack_place packs_locate(struct packs *packs, uint64_t id);
 int packs_open_raw(const struct packs *packs, uint32_t number);
 
@@ -205,16 +188,13 @@ RFS_MUST_USE enum rfs_err packs_sync_run(struct packs_sync *sync);
 void packs_sync_end(struct packs *packs, struct packs_sync *sync,
 		    enum rfs_err err);
 
-/*
- * Returns true if no checkpoint is possible, because a sync could not make all
+/* Returns true if no checkpoint is possible, because a sync could not make all
  * records durable now. That has two causes. After a failed sync,
  * packs_compact() must first copy the affected records to another pack. Or
- * writes of a record have been failing for some seconds.
- */
+ * writes of a record have been failing for some seconds. */
 bool packs_block_checkpoints(const struct packs *packs);
 
-/*
- * Does one step of compaction: copies about bytes_max of live records out of
+/* Does one step of compaction: copies about bytes_max of live records out of
  * one pack. It also has the kernel read ahead for the next step. The emptied
  * pack is removed after the next sync.
  *
@@ -224,10 +204,8 @@ bool packs_block_checkpoints(const struct packs *packs);
  */
 bool packs_compact(struct packs *packs, uint64_t bytes_max);
 
-/*
- * Returns how many additional bytes compaction must copy to keep pace with new
- * writes. The result covers the records that were put since the last call.
- */
+/* Returns how many additional bytes compaction must copy to keep pace with new
+ * writes. The result covers the records that were put since the last call. */
 uint64_t packs_take_debt_bytes(struct packs *packs);
 
 /* Returns true if the disk is nearly full, and compaction is freeing space

@@ -34,28 +34,22 @@ struct packsync_mark {
 	uint32_t number;
 	uint64_t bytes;
 	bool has_rest;
-	/*
-	 * The file "synced" is damaged, so it proves nothing about which packs
-	 * are durable or which chunks are here.
-	 */
+	/* The file "synced" is damaged, so it proves nothing about which packs
+	 * are durable or which chunks are here. */
 	bool is_damaged;
 	uint64_t total_bytes;
 	struct packnote note;
 };
 
-/*
- * Reads into *mark the file "synced", which says how far the packs are durable.
+/* Reads into *mark the file "synced", which says how far the packs are durable.
  * Returns false, with *mark all zero, if the file is absent. A damaged file in
  * an earlier release's format counts as absent. Any other damaged file sets
- * mark->is_damaged.
- */
+ * mark->is_damaged. */
 RFS_MUST_USE bool packsync_load(int dir_fd, struct packsync_mark *mark);
 
-/*
- * Writes *mark durably to the file "synced", which says how far the packs are
+/* Writes *mark durably to the file "synced", which says how far the packs are
  * durable. Only the first write needs free space. Errors are not logged: IO,
- * NOSPC.
- */
+ * NOSPC. */
 RFS_MUST_USE enum rfs_err packsync_store(int dir_fd,
 					 const struct packsync_mark *mark);
 
@@ -67,10 +61,8 @@ struct packsync_file {
 	uint32_t number;
 	uint64_t from; /* the pack is already durable up to this offset */
 	uint64_t to;   /* the pack's length when the sync began */
-	/*
-	 * Before the sync, write the records between `from` and `to` again. An
-	 * earlier sync of them may have failed.
-	 */
+	/* Before the sync, write the records between `from` and `to` again. An
+	 * earlier sync of them may have failed. */
 	bool again;
 	/* the number of records expected between `from` and `to` */
 	uint64_t records;
@@ -79,18 +71,14 @@ struct packsync_file {
 	enum rfs_err err;
 };
 
-/*
- * A job within a sync: write the index file of one pack, or only its bitmap of
+/* A job within a sync: write the index file of one pack, or only its bitmap of
  * deleted records. Once either is written, records that newer ones have
  * replaced can no longer be found. So the job runs only when those newer
- * records are durable (rule D14).
- */
+ * records are durable (rule D14). */
 struct packsync_task {
 	uint32_t number;
-	/*
-	 * The bitmap of deleted records to write; NULL to write the whole
-	 * index.
-	 */
+	/* The bitmap of deleted records to write; NULL to write the whole
+	 * index. */
 	struct indexfile_deletions *deletions;
 	uint64_t pack_bytes;
 	struct pack_place *places; /* the location of each live record */
@@ -107,26 +95,20 @@ struct packs_sync {
 	bool frees_blocks; /* call syncfs(2) to free removed packs' blocks */
 	/* This sync leaves out packs whose earlier sync has failed. */
 	bool partial;
-	/*
-	 * How far the packs are durable after this sync; saved only if the
-	 * whole sync succeeds.
-	 */
+	/* How far the packs are durable after this sync; saved only if the
+	 * whole sync succeeds. */
 	struct packsync_mark mark;
 	/* The result of syncing the directory; BUSY if that was not tried. */
 	enum rfs_err dir_err;
 };
 
-/*
- * Allocates a sync whose arrays `files` and `tasks` have room for `count`
- * elements each. dir_fd is duplicated. Returns NULL if out of memory.
- */
+/* Allocates a sync whose arrays `files` and `tasks` have room for `count`
+ * elements each. dir_fd is duplicated. Returns NULL if out of memory. */
 struct packs_sync *packsync_new(int dir_fd, size_t count);
 void packsync_free(struct packs_sync *sync);
 
-/*
- * Syncs the pack files, writes their indexes and saves sync->mark. It
- * implements packs_sync_run(). Blocks; any thread.
- */
+/* Syncs the pack files, writes their indexes and saves sync->mark. It
+ * implements packs_sync_run(). Blocks; any thread. */
 RFS_MUST_USE enum rfs_err packsync_run(struct packs_sync *sync);
 
 #endif

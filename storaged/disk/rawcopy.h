@@ -1,5 +1,4 @@
-/*
- * Reads this node's copy of a chunk from the disk itself, past the page cache.
+/* Reads this node's copy of a chunk from the disk itself, past the page cache.
  * The scrub uses it to check copies, and repair uses it to salvage the sound
  * blocks of a damaged copy.
  *
@@ -31,8 +30,7 @@ struct rawcopy_reader {
 /* Frees the buffer. The reader may be used again. */
 void rawcopy_reader_fini(struct rawcopy_reader *reader);
 
-/*
- * Reads a chunk in its on-disk form, with head and checksums, into *image.
+/* Reads a chunk in its on-disk form, with head and checksums, into *image.
  * *image is valid until the next call, and may be short. For a small chunk,
  * `place` is the result of packs_locate(); for a large chunk it is ignored.
  *
@@ -45,10 +43,8 @@ RFS_MUST_USE enum rfs_err rawcopy_read(struct rawcopy_reader *reader,
 				       const struct pack_place *place,
 				       struct bytes *image);
 
-/*
- * Returns the chunk's data within an image from rawcopy_read(), without the
- * head.
- */
+/* Returns the chunk's data within an image from rawcopy_read(), without the
+ * head. */
 struct bytes rawcopy_data(uint64_t chunk, struct bytes image);
 
 /* Returns true if the image is whole by its own checksums, and was written for
@@ -64,10 +60,8 @@ RFS_MUST_USE enum rfs_err rawcopy_verify(struct rawcopy_reader *reader,
 					 uint32_t bytes,
 					 const uint8_t sha256[HASH_BYTES]);
 
-/*
- * Returns true if the chunk belongs on a disk that is out of service, so
- * nothing is known about this node's copy.
- */
+/* Returns true if the chunk belongs on a disk that is out of service, so
+ * nothing is known about this node's copy. */
 bool rawcopy_is_out(const struct chunks *chunks, uint64_t chunk);
 
 #endif

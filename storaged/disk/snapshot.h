@@ -40,10 +40,8 @@ void snapshots_close(struct snapshots *snapshots);
 
 int snapshots_dir_fd(const struct snapshots *snapshots);
 
-/*
- * Fills *meta with the index, term, clock epoch and timestamp of the last log
- * entry whose changes are committed in `env`.
- */
+/* Fills *meta with the index, term, clock epoch and timestamp of the last log
+ * entry whose changes are committed in `env`. */
 RFS_MUST_USE enum rfs_err snapshots_describe(struct lmdbkv *env,
 					     struct snapshot_meta *meta);
 
@@ -55,11 +53,9 @@ RFS_MUST_USE enum rfs_err snapshots_copy(struct snapshots *snapshots,
 					 const atomic_bool *stop,
 					 struct snapshot_meta *meta);
 
-/*
- * Durably renames the file that snapshots_copy() has made to its final name.
+/* Durably renames the file that snapshots_copy() has made to its final name.
  * Then removes all other snapshots, and the change files from before this
- * snapshot.
- */
+ * snapshot. */
 RFS_MUST_USE enum rfs_err snapshots_publish(struct snapshots *snapshots,
 					    const struct snapshot_meta *meta);
 
@@ -84,19 +80,15 @@ RFS_MUST_USE enum rfs_err
 snapshots_open_file(struct snapshots *snapshots,
 		    const struct snapshot_meta *meta, int *fd);
 
-/*
- * Opens the snapshot that `meta` names as a read-only database; the caller
+/* Opens the snapshot that `meta` names as a read-only database; the caller
  * closes *env. It stays readable when newer snapshots replace it. Errors:
- * NOENT, IO, CORRUPT.
- */
+ * NOENT, IO, CORRUPT. */
 RFS_MUST_USE enum rfs_err
 snapshots_open_env(struct snapshots *snapshots,
 		   const struct snapshot_meta *meta, struct lmdbkv **env);
 
-/*
- * Reads the snapshot that `meta` names from the disk, and checks its hash.
- * Errors: NOENT, IO, CORRUPT; BUSY once *stop is set. `stop` may be NULL.
- */
+/* Reads the snapshot that `meta` names from the disk, and checks its hash.
+ * Errors: NOENT, IO, CORRUPT; BUSY once *stop is set. `stop` may be NULL. */
 RFS_MUST_USE enum rfs_err snapshots_verify(struct snapshots *snapshots,
 					   const struct snapshot_meta *meta,
 					   const atomic_bool *stop);

@@ -21,10 +21,8 @@
 #define TOTALS_CRC_BYTES   4u /* stored after each value */
 #define TOTALS_IMAGE_BYTES 20u
 
-/*
- * The one-byte key under which struct totals is saved. It sorts after all keys
- * that the state machine uses (KV_HOST_PREFIX).
- */
+/* The one-byte key under which struct totals is saved. It sorts after all keys
+ * that the state machine uses (KV_HOST_PREFIX). */
 #define TOTALS_KEY 0xff
 bool totals_is_key(struct bytes key);
 

@@ -1,5 +1,4 @@
-/*
- * A table of small chunks that came in Raft log entries, and wait in memory
+/* A table of small chunks that came in Raft log entries, and wait in memory
  * because the disk has no room for them. Only for packs.c.
  *
  * No checkpoint may cover the log entry of such a chunk (STORAGE.md D4), so the
@@ -21,10 +20,8 @@ struct unwritten {
 	uint8_t image[]; /* the record in the format of packrecord.h */
 };
 
-/*
- * Adds a record with a copy of `data`. The table must not yet have a record
- * with this id.
- */
+/* Adds a record with a copy of `data`. The table must not yet have a record
+ * with this id. */
 void unwritten_add(struct table *table, uint64_t id, struct bytes data,
 		   uint64_t tick);
 

@@ -41,10 +41,8 @@ extern const struct kv_ops writeback_read_ops;
  * writeback_forget(). */
 RFS_MUST_USE enum rfs_err writeback_flush(struct writeback *w);
 
-/*
- * Empties the cache, and drops the changes that are not flushed. Call it when
- * the underlying key-value table was reset or has failed.
- */
+/* Empties the cache, and drops the changes that are not flushed. Call it when
+ * the underlying key-value table was reset or has failed. */
 void writeback_forget(struct writeback *w);
 
 #endif

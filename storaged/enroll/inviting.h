@@ -1,5 +1,4 @@
-/*
- * Handles the requests of "raftfs invite" and "raftfs client" on the control
+/* Handles the requests of "raftfs invite" and "raftfs client" on the control
  * socket.
  *
  * Each request first waits until this node has applied all earlier changes
@@ -20,19 +19,15 @@ struct inviting {
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;
 	const struct roll *roll;
-	/*
-	 * The control server is closed, so its held requests must not be
-	 * answered.
-	 */
+	/* The control server is closed, so its held requests must not be
+	 * answered. */
 	bool has_stopped;
 };
 
 bool inviting_takes(DistributedFs__ControlKind kind);
 
-/*
- * Takes a request from the control server's answer callback (control_answer).
- * It keeps the request open, and answers it later.
- */
+/* Takes a request from the control server's answer callback (control_answer).
+ * It keeps the request open, and answers it later. */
 void inviting_answer(struct inviting *inviting, struct control_server *server,
 		     const DistributedFs__ControlRequest *request);
 

@@ -31,18 +31,14 @@ struct joins_deps {
 
 /* Returns NULL if out of memory. */
 struct joins *joins_new(const struct joins_deps *deps);
-/*
- * Ends the join requests that are already answered or wait for raftd. The other
+/* Ends the join requests that are already answered or wait for raftd. The other
  * requests end when the modules read_barrier and submit are stopped.
- * joins_stop() and joins_free() accept NULL.
- */
+ * joins_stop() and joins_free() accept NULL. */
 void joins_stop(struct joins *joins);
 void joins_free(struct joins *joins);
 
-/*
- * Handles a new connection whose first frame is FRAME_JOIN_REQUEST. It is
- * called through links_kind.take_client.
- */
+/* Handles a new connection whose first frame is FRAME_JOIN_REQUEST. It is
+ * called through links_kind.take_client. */
 bool joins_take(struct joins *joins, struct conn *conn,
 		const struct frame *frame);
 

@@ -22,11 +22,9 @@ struct applier_deps {
 	struct state *state;
 	struct unapplied *unapplied;
 	const bool *restoring;
-	/*
-	 * Called between two log entries whose timestamps lie in different
+	/* Called between two log entries whose timestamps lie in different
 	 * seconds, after the first is applied. So all nodes that keep up with
-	 * the log make this call at the same log indexes.
-	 */
+	 * the log make this call at the same log indexes. */
 	void (*second_ended)(void *ctx);
 	void *ctx;
 };
@@ -45,10 +43,8 @@ bool applier_take(struct applier *applier,
  * entries. */
 void applier_commit(struct applier *applier);
 
-/*
- * Like applier_commit(), and also drops the received entries that are not yet
- * applied. raftd sends them again when it has a new connection to storaged.
- */
+/* Like applier_commit(), and also drops the received entries that are not yet
+ * applied. raftd sends them again when it has a new connection to storaged. */
 void applier_forget(struct applier *applier);
 
 /* Returns the commit index that raftd has last reported. */

@@ -41,24 +41,18 @@ struct checkpoint_events {
 	 * applied entries. */
 	void (*commit)(void *ctx);
 
-	/*
-	 * Called when the checkpoint that `meta` describes is durable, so the
+	/* Called when the checkpoint that `meta` describes is durable, so the
 	 * log before it may be deleted. base_follows says that a full snapshot
-	 * of the same state is made next.
-	 */
+	 * of the same state is made next. */
 	void (*durable)(void *ctx, const struct snapshot_meta *meta,
 			bool base_follows);
 
-	/*
-	 * Called when a base, a full snapshot of the state, is durable. A base
-	 * is also a checkpoint.
-	 */
+	/* Called when a base, a full snapshot of the state, is durable. A base
+	 * is also a checkpoint. */
 	void (*based)(void *ctx, const struct snapshot_meta *base);
 
-	/*
-	 * Called when the chunks that log entries up to `index` have freed may
-	 * be deleted.
-	 */
+	/* Called when the chunks that log entries up to `index` have freed may
+	 * be deleted. */
 	void (*released)(void *ctx, uint64_t index);
 };
 
@@ -67,24 +61,18 @@ struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 				  void *ctx);
 void checkpoint_free(struct checkpoint *checkpoint);
 
-/*
- * Aborts a full snapshot (base) that is being made, and begins no further work.
- * Accepts NULL.
- */
+/* Aborts a full snapshot (base) that is being made, and begins no further work.
+ * Accepts NULL. */
 void checkpoint_stop(struct checkpoint *checkpoint);
 
-/*
- * Aborts a full snapshot (base) that is being made, and runs call() as soon as
+/* Aborts a full snapshot (base) that is being made, and runs call() as soon as
  * no worker uses the state, perhaps at once. Set the flag
- * checkpoint_deps.restoring first, so that no new work begins.
- */
+ * checkpoint_deps.restoring first, so that no new work begins. */
 void checkpoint_when_idle(struct checkpoint *checkpoint,
 			  void (*call)(void *ctx), void *ctx);
 
-/*
- * Call it once a second. It begins a full snapshot (base) if one is due, and
- * retries work that could not begin.
- */
+/* Call it once a second. It begins a full snapshot (base) if one is due, and
+ * retries work that could not begin. */
 void checkpoint_tick(struct checkpoint *checkpoint, bool disk_full);
 
 /* Requests a checkpoint soon. If a checkpoint is running, another follows
@@ -92,16 +80,13 @@ void checkpoint_tick(struct checkpoint *checkpoint, bool disk_full);
 void checkpoint_want(struct checkpoint *checkpoint);
 bool checkpoint_is_running(const struct checkpoint *checkpoint);
 
-/*
- * Returns the newest full snapshot (base) if its log index is at least `index`.
+/* Returns the newest full snapshot (base) if its log index is at least `index`.
  * Otherwise returns NULL, and has a new base made. If that fails, only another
- * call starts another attempt.
- */
+ * call starts another attempt. */
 const struct snapshot_meta *checkpoint_want_base(struct checkpoint *checkpoint,
 						 uint64_t index);
 
-/*
- * Like checkpoint_want_base(), for a caller that will also read file data. All
+/* Like checkpoint_want_base(), for a caller that will also read file data. All
  * chunks that the returned snapshot uses are still protected from deletion.
  * While the result is BUSY, call again at least once a second. After OK, the
  * caller must at once protect those chunks itself (chunk_gc.h).
@@ -113,8 +98,7 @@ RFS_MUST_USE enum rfs_err
 checkpoint_base_with_chunks(struct checkpoint *checkpoint, uint64_t index,
 			    struct snapshot_meta *base);
 
-/*
- * Copies the present state into memory, for a reader that cannot get a snapshot
+/* Copies the present state into memory, for a reader that cannot get a snapshot
  * file. It needs no disk space. done() gets the copy, which it must close, or
  * NULL after a failure. done() must at once protect the copy's chunks from
  * garbage collection.
@@ -127,26 +111,20 @@ RFS_MUST_USE enum rfs_err
 checkpoint_copy_to_memory(struct checkpoint *checkpoint, uint64_t index,
 			  checkpoint_copied *done, void *ctx);
 
-/*
- * Requests a new full snapshot, to replace the present snapshot and the files
- * with the changes since then. Call it when one of those files is damaged.
- */
+/* Requests a new full snapshot, to replace the present snapshot and the files
+ * with the changes since then. Call it when one of those files is damaged. */
 void checkpoint_replace(struct checkpoint *checkpoint);
 
-/*
- * Returns the error of the last failed checkpoint or snapshot, or OK if one has
- * succeeded since.
- */
+/* Returns the error of the last failed checkpoint or snapshot, or OK if one has
+ * succeeded since. */
 enum rfs_err checkpoint_fault(const struct checkpoint *checkpoint);
 
 /* Returns true if a damaged checkpoint is about to be replaced. */
 bool checkpoint_is_repairing(const struct checkpoint *checkpoint);
 
-/*
- * Syncs the pack files without making a checkpoint, so that packs which
+/* Syncs the pack files without making a checkpoint, so that packs which
  * compaction has emptied can be deleted. Meanwhile checkpoint_is_running() is
- * true. Does nothing if a checkpoint is running.
- */
+ * true. Does nothing if a checkpoint is running. */
 void checkpoint_sync_packs(struct checkpoint *checkpoint);
 
 /* Returns how many syncs of checkpoint_sync_packs() have succeeded. */

@@ -1,5 +1,4 @@
-/*
- * storaged's connection to the raftd on the same node. Proposals and requests
+/* storaged's connection to the raftd on the same node. Proposals and requests
  * for a read index go out. Committed log entries come in, and are passed to
  * applier.h.
  *
@@ -32,26 +31,20 @@ struct raftd_link_deps {
 	const bool *restoring;
 };
 
-/*
- * Callbacks for the messages that raftd sends on its own, not as answers.
- * Arguments are borrowed.
- */
+/* Callbacks for the messages that raftd sends on its own, not as answers.
+ * Arguments are borrowed. */
 struct raftd_link_events {
 	/* New entries came, or more entries are committed. new_term says that
 	 * they belong to another term than before. */
 	void (*entries)(void *ctx, bool new_term);
-	/*
-	 * Called if the state has applied entries that differ from those in
+	/* Called if the state has applied entries that differ from those in
 	 * raftd's log. No more entries come over this link, and the callee must
-	 * rebuild the state.
-	 */
+	 * rebuild the state. */
 	void (*contradicted)(void *ctx);
 	/* These nodes are the cluster's members from now on. */
 	void (*members)(void *ctx, const struct members *members);
-	/*
-	 * raftd asks for a checkpoint. If file_index is not 0, a peer needs a
-	 * full snapshot file at that log index or later.
-	 */
+	/* raftd asks for a checkpoint. If file_index is not 0, a peer needs a
+	 * full snapshot file at that log index or later. */
 	void (*snapshot_wanted)(void *ctx, uint64_t file_index);
 
 	/* Replace the state by the snapshot in the file fd, which the callee
@@ -68,11 +61,9 @@ struct raftd_link_events {
 struct raftd_link *raftd_link_new(const struct raftd_link_deps *deps,
 				  const struct raftd_link_events *events,
 				  void *ctx);
-/*
- * Commits the applied entries to the state database, and closes the link to
+/* Commits the applied entries to the state database, and closes the link to
  * raftd. Open and later requests end with CLOSED. This function and
- * raftd_link_free() accept NULL.
- */
+ * raftd_link_free() accept NULL. */
 void raftd_link_stop(struct raftd_link *raftd);
 /* Call it after raftd_link_stop(). */
 void raftd_link_free(struct raftd_link *raftd);
@@ -101,8 +92,7 @@ RFS_MUST_USE enum rfs_err
 raftd_link_propose_for_peer(struct raftd_link *raftd, struct bytes command,
 			    raftd_link_proposed *proposed, void *ctx);
 
-/*
- * Asks raftd for a read index. A state that has applied that index may answer
+/* Asks raftd for a read index. A state that has applied that index may answer
  * all requests that came before this call. Returns OK if done() will be called,
  * else CLOSED or FULL.
  *
@@ -123,38 +113,30 @@ void raftd_link_tell_checkpoint(struct raftd_link *raftd,
 				const struct snapshot_meta *meta,
 				bool base_follows);
 
-/*
- * Like raftd_link_tell_checkpoint(), for a full snapshot file, which raftd can
- * also send to peers.
- */
+/* Like raftd_link_tell_checkpoint(), for a full snapshot file, which raftd can
+ * also send to peers. */
 void raftd_link_tell_snapshot(struct raftd_link *raftd,
 			      const struct snapshot_meta *meta);
 
-/*
- * Allows raftd to send peers any snapshot whose log index is at most `index`.
- * The permission is sent again on each new link to raftd.
- */
+/* Allows raftd to send peers any snapshot whose log index is at most `index`.
+ * The permission is sent again on each new link to raftd. */
 void raftd_link_vouch(struct raftd_link *raftd, uint64_t index);
 
 /* Tells raftd that more entries are applied, so that it may send more. */
 void raftd_link_tell_applied(struct raftd_link *raftd);
 
-/*
- * Tells raftd that a client of this node waits for a command to be committed.
+/* Tells raftd that a client of this node waits for a command to be committed.
  * The local raftd cannot know that, because storaged sent the command directly
- * to the leader's storaged.
- */
+ * to the leader's storaged. */
 void raftd_link_tell_needed(struct raftd_link *raftd, int64_t now_raw_ns);
 
 /* Reports the result of the restore that events.restore began. */
 void raftd_link_restored(struct raftd_link *raftd, uint64_t index,
 			 enum rfs_err err);
 
-/*
- * Tells raftd whether this node is still fetching the file data that it lacks
+/* Tells raftd whether this node is still fetching the file data that it lacks
  * (LocalFilling). While it is, the node is not promoted from Raft learner to
- * voter. The value is true at first, and is sent again on each new link.
- */
+ * voter. The value is true at first, and is sent again on each new link. */
 void raftd_link_set_filling(struct raftd_link *raftd, bool filling);
 
 /* Asks raftd to verify and repair its log now. raftd also does this at each

@@ -26,10 +26,8 @@ struct rebuild {
 	int64_t began_wall_ns;
 };
 
-/*
- * Initializes *rebuild, and reads the reason and time of the last rebuild from
- * the disk. Call it after rebuild_resume().
- */
+/* Initializes *rebuild, and reads the reason and time of the last rebuild from
+ * the disk. Call it after rebuild_resume(). */
 void rebuild_init(struct rebuild *rebuild, const struct runtime *rt,
 		  const char *data_dir);
 
@@ -42,10 +40,8 @@ void rebuild_begin(struct rebuild *rebuild, const char *reason);
  * NOSPC. */
 RFS_MUST_USE enum rfs_err rebuild_resume(const char *dir);
 
-/*
- * Call it when the rebuilt state has caught up with the log. It deletes the
- * wrong state's checkpoints, which rebuild_resume() moved away.
- */
+/* Call it when the rebuilt state has caught up with the log. It deletes the
+ * wrong state's checkpoints, which rebuild_resume() moved away. */
 void rebuild_end(struct rebuild *rebuild);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Sends requests to another node's storaged through the raftd of both nodes
+/* Sends requests to another node's storaged through the raftd of both nodes
  * (relay.proto). This route is used if storaged's own port is blocked on either
  * node. serve_relay.h answers the requests.
  *
@@ -29,32 +28,24 @@ struct relay_deps {
 
 /* Returns NULL if out of memory. */
 struct relay *relay_new(const struct relay_deps *deps);
-/*
- * Ends the open requests with CLOSED; later requests also fail with CLOSED.
- * This function and relay_free() accept NULL.
- */
+/* Ends the open requests with CLOSED; later requests also fail with CLOSED.
+ * This function and relay_free() accept NULL. */
 void relay_stop(struct relay *relay);
 void relay_free(struct relay *relay); /* after relay_stop() */
 
-/*
- * Fetches a chunk from `node` like cluster_get(), but through raftd. Returns
- * FULL if too many requests are under way; ask again later.
- */
+/* Fetches a chunk from `node` like cluster_get(), but through raftd. Returns
+ * FULL if too many requests are under way; ask again later. */
 RFS_MUST_USE enum rfs_err relay_get(struct relay *relay, uint32_t node,
 				    uint64_t chunk, uint32_t bytes,
 				    cluster_get_done *done, void *ctx);
 
-/*
- * Returns the flow-control window, which limits the data in flight for all
+/* Returns the flow-control window, which limits the data in flight for all
  * relay_get() calls together. The window sees progress only when a whole chunk
- * has arrived.
- */
+ * has arrived. */
 const struct flow_window *relay_window(const struct relay *relay);
 
-/*
- * Sends a log command to the leader `node`, which proposes it. Like
- * cluster_forward(), but through raftd.
- */
+/* Sends a log command to the leader `node`, which proposes it. Like
+ * cluster_forward(), but through raftd. */
 RFS_MUST_USE enum rfs_err relay_forward(struct relay *relay, uint32_t node,
 					struct bytes command,
 					raftd_link_proposed *proposed,

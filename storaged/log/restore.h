@@ -24,21 +24,17 @@ struct restore_deps {
 	struct checkpoint *checkpoint;
 	struct state_scrub *state_scrub;
 	bool *restoring; /* only this module writes the flag */
-	/*
-	 * Called when the snapshot has replaced the state. The entries in
+	/* Called when the snapshot has replaced the state. The entries in
 	 * between were never applied here, so requests that waited for them
 	 * must ask again. `changed` has the ids of the chunks that are new or
-	 * different.
-	 */
+	 * different. */
 	void (*restored)(void *ctx, const struct id_spans *changed);
 	void *ctx;
 };
 
-/*
- * Begins to replace the state by the snapshot in the file `fd`; it handles
+/* Begins to replace the state by the snapshot in the file `fd`; it handles
  * raftd_link_events.restore. The result goes to raftd_link_restored(), and is
- * BUSY if another restore is under way.
- */
+ * BUSY if another restore is under way. */
 void restore_start(const struct restore_deps *deps,
 		   const struct snapshot_meta *meta, int fd);
 

@@ -5,11 +5,9 @@
 
 #include "storaged/log/rebuild.h"
 
-/*
- * Moves the pack files, which hold the small chunks, to
+/* Moves the pack files, which hold the small chunks, to
  * storaged/wrong.packs.<time>. Then begins to rebuild the state
- * (rebuild_begin()).
- */
+ * (rebuild_begin()). */
 void set_aside_history(struct rebuild *rebuild);
 
 #endif

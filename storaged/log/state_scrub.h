@@ -1,5 +1,4 @@
-/*
- * Checks all records of the state database from time to time, while it is in
+/* Checks all records of the state database from time to time, while it is in
  * use.
  *
  * Reads are verified as they happen (lmdbkv.h). A scan finds the remaining

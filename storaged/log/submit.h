@@ -1,5 +1,4 @@
-/*
- * Sends commands to the leader's log, and waits until this node has applied
+/* Sends commands to the leader's log, and waits until this node has applied
  * them.
  *
  * If this node leads, a command goes to its own raftd. Otherwise it goes to the
@@ -30,10 +29,8 @@ struct submit_deps {
 };
 
 struct submit *submit_new(const struct submit_deps *deps);
-/*
- * Ends the waiting commands with UNKNOWN. Submit no command afterwards. This
- * function and submit_free() accept NULL.
- */
+/* Ends the waiting commands with UNKNOWN. Submit no command afterwards. This
+ * function and submit_free() accept NULL. */
 void submit_stop(struct submit *submit);
 void submit_free(struct submit *submit); /* Call it after submit_stop(). */
 
@@ -43,56 +40,45 @@ void submit_free(struct submit *submit); /* Call it after submit_stop(). */
 typedef void submit_done(void *ctx, enum rfs_err err,
 			 const struct machine_result *result);
 
-/*
- * Sends `command` to the leader, and calls done() with the outcome, never from
+/* Sends `command` to the leader, and calls done() with the outcome, never from
  * inside this call. The command is encoded at once, so it and the memory that
  * it points to are borrowed only for this call. The caller must make sure that
- * it passes command_check().
- */
+ * it passes command_check(). */
 void submit_command(struct submit *submit, const struct command *command,
 		    submit_done *done, void *ctx);
 
-/*
- * Like submit_command(), but waits delay_ns before it proposes the command. A
- * short delay ends early when a mount returns a lease on cached inodes.
- */
+/* Like submit_command(), but waits delay_ns before it proposes the command. A
+ * short delay ends early when a mount returns a lease on cached inodes. */
 void submit_command_after(struct submit *submit, const struct command *command,
 			  int64_t delay_ns, submit_done *done, void *ctx);
 
-/*
- * submit_once() submits `command`, unless the previous command with the same
+/* submit_once() submits `command`, unless the previous command with the same
  * `pending` is still under way; in that case it returns false. There is no
  * callback: the result shows only in the state. *pending starts zeroed, and
- * must live until submit_stop().
- */
+ * must live until submit_stop(). */
 struct submit_once {
 	bool is_under_way;
 };
 bool submit_once(struct submit *submit, struct submit_once *pending,
 		 const struct command *command);
 
-/*
- * Call these from state_events.result and state_events.applied. They tell this
+/* Call these from state_events.result and state_events.applied. They tell this
  * module what each applied log entry answered, and how far the log is applied.
  */
 void submit_result(struct submit *submit, const struct machine_result *result,
 		   uint64_t index, uint64_t term);
 void submit_applied(struct submit *submit, uint64_t index);
 
-/*
- * Sends all waiting commands again. Call it when a snapshot has replaced the
- * state, because the results of the skipped entries are never reported.
- */
+/* Sends all waiting commands again. Call it when a snapshot has replaced the
+ * state, because the results of the skipped entries are never reported. */
 void submit_restart(struct submit *submit);
 
 uint64_t submit_waiting(const struct submit *submit);
-/*
- * Returns the time, on the raw monotonic clock, since which commands have
+/* Returns the time, on the raw monotonic clock, since which commands have
  * waited without progress. Progress means that a command was applied, or that a
  * majority of the nodes came closer to the leader's log. The delays of
  * submit_command_after() do not count as waiting, so the time may be in the
- * future. Returns 0 if no command waits.
- */
+ * future. Returns 0 if no command waits. */
 int64_t submit_progress_raw_ns(const struct submit *submit);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Tells raftd the offset from the timestamps of log entries to the time that
+/* Tells raftd the offset from the timestamps of log entries to the time that
  * users see. `raftfs log` needs that offset to print dates.
  *
  * The offset changes, so it is sent repeatedly, each time as a "point". A point
@@ -15,11 +14,9 @@
 
 #include "common/bytes.h"
 
-/*
- * Sends `point` to raftd. It is the encoded struct meta as of the log entry
+/* Sends `point` to raftd. It is the encoded struct meta as of the log entry
  * `index`, which has the offset from log time to the time that users see.
- * `point` is borrowed.
- */
+ * `point` is borrowed. */
 typedef void timetell_send(void *ctx, uint64_t index, struct bytes point);
 
 /* The owner sets all fields except told_index, which starts as 0. */
@@ -33,23 +30,17 @@ struct timetell {
 	uint64_t told_index;
 };
 
-/*
- * Call it when log entries were applied. After a certain number of entries, it
- * calls timetell_present().
- */
+/* Call it when log entries were applied. After a certain number of entries, it
+ * calls timetell_present(). */
 void timetell_applied(struct timetell *tell);
 
-/*
- * Sends raftd the offset from log time to the time that users see, as of the
- * last applied entry.
- */
+/* Sends raftd the offset from log time to the time that users see, as of the
+ * last applied entry. */
 void timetell_present(struct timetell *tell);
 
-/*
- * Sends raftd the offset from log time to the time that users see, as of the
+/* Sends raftd the offset from log time to the time that users see, as of the
  * last checkpoint. A raftd that has just started needs it, because its log
- * begins after the checkpoint.
- */
+ * begins after the checkpoint. */
 void timetell_checkpoint(struct timetell *tell);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Tracks the log entries that this node's raftd has received and the state has
+/* Tracks the log entries that this node's raftd has received and the state has
  * not applied yet, whether committed or not.
  *
  * Every entry is added here once, in log order, as soon as it comes from raftd.
@@ -46,16 +45,13 @@ uint64_t unapplied_last(const struct unapplied *unapplied, uint64_t *term);
 void unapplied_each(const struct unapplied *unapplied, uint64_t after,
 		    void (*each)(void *ctx, struct bytes command), void *ctx);
 
-/*
- * Returns true if this node has received every entry after the state's applied
+/* Returns true if this node has received every entry after the state's applied
  * index, up to `index`. The entries must be from the log of the leader of
- * `term`.
- */
+ * `term`. */
 bool unapplied_reaches(const struct unapplied *unapplied, uint64_t term,
 		       uint64_t index);
 
-/*
- * Returns true if an unapplied entry up to `index` may change the answer to
+/* Returns true if an unapplied entry up to `index` may change the answer to
  * `query`. Also returns true if some of those entries have not been received.
  */
 bool unapplied_may_change(struct unapplied *unapplied, uint64_t term,

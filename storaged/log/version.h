@@ -24,17 +24,13 @@ struct version {
 	struct submit_once raising;
 };
 
-/*
- * On the leader, proposes a newer version (format of log commands) for the
+/* On the leader, proposes a newer version (format of log commands) for the
  * cluster once all members can apply it. Call it on each tick, and when log
- * entries arrive.
- */
+ * entries arrive. */
 void version_look(struct version *version);
 
-/*
- * Fills in the fields of *status that describe the cluster's version. The
- * strings are valid until the next call.
- */
+/* Fills in the fields of *status that describe the cluster's version. The
+ * strings are valid until the next call. */
 void version_report(const struct version *version,
 		    DistributedFs__StorageStatus *status);
 

@@ -1,7 +1,5 @@
-/*
- * Builds the answer to one OP_WATCH request: a list of file changes, as
- * protobuf messages.
- */
+/* Builds the answer to one OP_WATCH request: a list of file changes, as
+ * protobuf messages. */
 #ifndef RAFTFS_STORAGED_NOTIFY_CHANGELIST_H
 #define RAFTFS_STORAGED_NOTIFY_CHANGELIST_H
 
@@ -19,10 +17,8 @@ struct changelist {
 	size_t bytes;
 	/* The list includes the newest change that this node knows. */
 	bool complete;
-	/*
-	 * Identifies the cluster that the journal positions refer to; sent as
-	 * FileReply.cluster.
-	 */
+	/* Identifies the cluster that the journal positions refer to; sent as
+	 * FileReply.cluster. */
 	uint64_t cluster;
 };
 
@@ -36,10 +32,8 @@ void changelist_add(struct changelist *list,
 		    const struct journal_filter_path *path,
 		    const struct journal_filter_path *to);
 
-/*
- * Sends the list as the answer, and ends the request. `position` is the place
- * in the journal of changes from which the client's next request continues.
- */
+/* Sends the list as the answer, and ends the request. `position` is the place
+ * in the journal of changes from which the client's next request continues. */
 void changelist_reply(struct changelist *list, struct request *request,
 		      uint64_t position);
 

@@ -1,5 +1,4 @@
-/*
- * Ends a mount's lease on cached inodes by force, if the mount was asked to
+/* Ends a mount's lease on cached inodes by force, if the mount was asked to
  * return the lease and does not answer (rule K6, MOUNT.md).
  *
  * The request to return the lease is a log entry, the recall. Every node counts
@@ -28,11 +27,9 @@ struct lease_timer *lease_timer_new(const struct lease_timer_deps *deps);
 void lease_timer_free(
 	struct lease_timer *timer); /* after submit_stop(); may be NULL */
 
-/*
- * Call it when the state may have a new recall, that is, a request to a mount
+/* Call it when the state may have a new recall, that is, a request to a mount
  * to return its lease. A recall comes in an applied entry or in a restored
- * checkpoint.
- */
+ * checkpoint. */
 void lease_timer_wake(struct lease_timer *timer);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Tells a client that a file lock which it waits for may have been granted.
+/* Tells a client that a file lock which it waits for may have been granted.
  * Also tells it that it must return a delegation or a lease (a recall).
  *
  * Each client keeps one long-poll request open (OP_RECALLS). Clients before
@@ -26,10 +25,8 @@ struct lockwatch_deps {
 /* Returns NULL if out of memory. */
 struct lockwatch *lockwatch_new(const struct lockwatch_deps *deps);
 
-/*
- * Fails the clients' waiting requests. Do not call lockwatch_start()
- * afterwards. This function and lockwatch_free() accept NULL.
- */
+/* Fails the clients' waiting requests. Do not call lockwatch_start()
+ * afterwards. This function and lockwatch_free() accept NULL. */
 void lockwatch_stop(struct lockwatch *watch);
 /* Call it after lockwatch_stop(). */
 void lockwatch_free(struct lockwatch *watch);

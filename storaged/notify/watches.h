@@ -1,5 +1,4 @@
-/*
- * Answers OP_WATCH, by which a client asks for recent file changes, from this
+/* Answers OP_WATCH, by which a client asks for recent file changes, from this
  * node's journal of changes.
  *
  * A request names a position in the journal. The answer has the changes after
@@ -39,10 +38,8 @@ void watches_free(struct watches *watches);
 
 void watches_start(struct watches *watches, struct request *request);
 
-/*
- * Call it when log entries were applied. The waiting requests then look for new
- * changes.
- */
+/* Call it when log entries were applied. The waiting requests then look for new
+ * changes. */
 void watches_wake(struct watches *watches);
 
 #endif

@@ -35,35 +35,26 @@ void archiver_free(struct archiver *archiver);
 /* Call it once a second. */
 void archiver_tick(struct archiver *archiver);
 
-/*
- * If this node leads, uploads a checkpoint of the present state without waiting
- * for objects.checkpoint_interval to pass.
- */
+/* If this node leads, uploads a checkpoint of the present state without waiting
+ * for objects.checkpoint_interval to pass. */
 void archiver_want(struct archiver *archiver);
 
-/*
- * Returns the age of the newest checkpoint in the object store, or -1 if there
+/* Returns the age of the newest checkpoint in the object store, or -1 if there
  * is none. Only the folder that this cluster now writes to (its generation)
  * counts. On a follower that has applied no entry since its start, the age is
- * too low.
- */
+ * too low. */
 int64_t archiver_age_ns(const struct archiver *archiver);
 
-/*
- * Returns true if the newest checkpoint in the bucket may be incomplete. An
- * unused object may be deleted once the "horizon", a log index, has passed its
- * last use. If the horizon is later than the checkpoint, objects that the
- * checkpoint needs may be gone. This affects files that were changed or removed
- * since the checkpoint.
- */
+/* Returns true if the bucket may have lost objects that its newest checkpoint
+ * needs. The "horizon" is a log index. Objects that were last used before it
+ * may be deleted. So if the horizon is later than the checkpoint, the data of
+ * files that were changed or removed since the checkpoint may be gone. */
 bool archiver_is_passed(const struct archiver *archiver,
 			const struct catalog *catalog);
 
-/*
- * Returns the raw-clock time at which the object store last refused a
+/* Returns the raw-clock time at which the object store last refused a
  * checkpoint. Returns 0 unless the object store counts as full
- * (upload_stall_is_full()).
- */
+ * (upload_stall_is_full()). */
 int64_t archiver_full_raw_ns(const struct archiver *archiver);
 
 #endif

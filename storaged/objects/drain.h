@@ -1,5 +1,4 @@
-/*
- * After `raftfs objects off`, reports in the log that this node no longer needs
+/* After `raftfs objects off`, reports in the log that this node no longer needs
  * the object store.
  *
  * Three conditions must hold. Backfill, which fetches missing chunks, has found
@@ -19,17 +18,14 @@ struct drain {
 	struct checkpoint *checkpoint;
 	struct chunk_scrub *scrub;
 
-	/*
-	 * The log index (catalog.mode_index) of the last `raftfs objects off`
+	/* The log index (catalog.mode_index) of the last `raftfs objects off`
 	 * for which this module has requested a check of all chunks (a scrub).
 	 */
 	uint64_t verified_mode_index;
-	/*
-	 * The serial number of the backfill pass (backfill.h) after which this
+	/* The serial number of the backfill pass (backfill.h) after which this
 	 * module last started a sync of the pack files; 0 before the first such
 	 * sync. It starts that sync when a pass has found all chunks on this
-	 * disk.
-	 */
+	 * disk. */
 	uint64_t walk;
 	uint64_t syncs_before;
 	bool is_telling;

@@ -1,8 +1,6 @@
-/*
- * Transfers the leadership to another voter if this leader cannot use the
+/* Transfers the leadership to another voter if this leader cannot use the
  * object store and that voter can. The reason is that only the leader uploads.
- * core/objects/upload_stall.h decides when.
- */
+ * core/objects/upload_stall.h decides when. */
 #ifndef RAFTFS_STORAGED_OBJECTS_HANDOVER_H
 #define RAFTFS_STORAGED_OBJECTS_HANDOVER_H
 
@@ -16,10 +14,8 @@ struct handover {
 	struct raftd_link *raftd_link;
 
 	struct upload_stall stall;
-	/*
-	 * id of the node that was asked whether it can use the object store and
-	 * has not answered, or 0
-	 */
+	/* id of the node that was asked whether it can use the object store and
+	 * has not answered, or 0 */
 	uint32_t asked;
 };
 

@@ -19,26 +19,20 @@ struct object_scrub {
 
 	bool has_stopped;
 	uint64_t
-		/*
-		 * A copy of catalog.mode_index, the log index at which the
+		/* A copy of catalog.mode_index, the log index at which the
 		 * object store's mode was last set. If the two differ, `pass`
 		 * is loaded again from the state. It is 0 on a node that does
-		 * not lead.
-		 */
+		 * not lead. */
 		mode_index;
-	/*
-	 * Progress of the present pass; its cursor is the id of the last
-	 * checked object.
-	 */
+	/* Progress of the present pass; its cursor is the id of the last
+	 * checked object. */
 	struct pass pass;
 	/* Objects with a higher id than this are left for the next pass. */
 	uint64_t last_object;
 	struct verifier verifier;
 	struct ev_timer turn;
-	/*
-	 * The id of the object that is being read, which follows pass.cursor; 0
-	 * if no object is being read.
-	 */
+	/* The id of the object that is being read, which follows pass.cursor; 0
+	 * if no object is being read. */
 	uint64_t reading;
 	uint64_t reading_bytes;
 	bool has_failed; /* a chunk of the object `reading` has failed */
@@ -64,11 +58,9 @@ void object_scrub_tick(struct object_scrub *scrub);
 /* Begin a pass without a rate limit, if this node leads. */
 void object_scrub_hurry(struct object_scrub *scrub);
 
-/*
- * Fills *status with the progress of the pass that checks all objects. The
+/* Fills *status with the progress of the pass that checks all objects. The
  * leader reports its running pass. A follower reports the progress that the log
- * last recorded.
- */
+ * last recorded. */
 void object_scrub_status(const struct object_scrub *scrub,
 			 const struct catalog *catalog,
 			 DistributedFs__ScrubPass *status);

@@ -1,7 +1,5 @@
-/*
- * Chooses the chunks that are uploaded together as one object of the object
- * store. It only reads the catalog of objects in the state, and does no I/O.
- */
+/* Chooses the chunks that are uploaded together as one object of the object
+ * store. It only reads the catalog of objects in the state, and does no I/O. */
 #ifndef RAFTFS_STORAGED_OBJECTS_UPLOAD_BATCH_H
 #define RAFTFS_STORAGED_OBJECTS_UPLOAD_BATCH_H
 
@@ -22,15 +20,12 @@ struct upload_batch {
 	} pieces[CATALOG_CHUNKS_MAX];
 };
 
-/*
- * Adds chunks that wait for their upload, with ids above *cursor and below
- * `end`. Advances *cursor past the chunks that it has handled.
- */
+/* Adds chunks that wait for their upload, with ids above *cursor and below
+ * `end`. Advances *cursor past the chunks that it has handled. */
 void upload_batch_add_waiting(struct upload_batch *batch, struct kv *kv,
 			      uint64_t *cursor, uint64_t end);
 
-/*
- * Adds chunks that must be uploaded again. It visits the objects in `set` with
+/* Adds chunks that must be uploaded again. It visits the objects in `set` with
  * ids above *cursor, and takes those of their chunks that are still used.
  * *cursor advances, and becomes 0 at the end of the set.
  *
@@ -40,11 +35,9 @@ void upload_batch_add_waiting(struct upload_batch *batch, struct kv *kv,
 void upload_batch_add_objects(struct upload_batch *batch, struct kv *kv,
 			      enum catalog_set set, uint64_t *cursor);
 
-/*
- * Encodes the batch's loaded chunks into `entries`, for the log command
+/* Encodes the batch's loaded chunks into `entries`, for the log command
  * OBJECT_OP_STORE, which records the uploaded object. Returns the number of
- * bytes written.
- */
+ * bytes written. */
 size_t upload_batch_entries(const struct upload_batch *batch, uint8_t *entries);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Uploads one object to the object store, after uploader.h has chosen its
+/* Uploads one object to the object store, after uploader.h has chosen its
  * chunks. A job reads and verifies the chunks, sends the PUT, and records the
- * object in the log.
- */
+ * object in the log. */
 #ifndef RAFTFS_STORAGED_OBJECTS_UPLOAD_JOB_H
 #define RAFTFS_STORAGED_OBJECTS_UPLOAD_JOB_H
 
@@ -16,16 +14,14 @@
 
 struct upload_job {
 	struct work work; /* must be first: callbacks cast it to the job */
-	/*
-	 * The caller sets the fields of this group before upload_job_start().
+	/* The caller sets the fields of this group before upload_job_start().
 	 */
 	const struct objects_deps *deps;
 	const struct readchunk_deps *readchunk;
 	const bool *has_stopped;
 	/* the pauses between failed PUTs; several jobs may share this struct */
 	struct upload_stall_backoff *backoff;
-	/*
-	 * Called when the job ends, never from inside upload_job_start().
+	/* Called when the job ends, never from inside upload_job_start().
 	 * is_whole says that all chunks of the batch are in the object store.
 	 */
 	void (*done)(struct upload_job *job, bool is_whole);
@@ -40,19 +36,15 @@ struct upload_job {
 	uint64_t id;	/* the object's id; 0 until it has one */
 	uint64_t salt;
 	struct bucket_body
-		/*
-		 * The object's content. The buffer is reused for the next
-		 * object; the job's owner frees it.
-		 */
+		/* The object's content. The buffer is reused for the next
+		 * object; the job's owner frees it. */
 		body;
 	/* bytes read back and compared after the upload */
 	uint32_t compared_bytes;
 	uint32_t next_piece;
 	uint32_t loaded_count;
-	/*
-	 * True while read_more() is starting reads. A read that ends at once
-	 * must then not call read_more() again.
-	 */
+	/* True while read_more() is starting reads. A read that ends at once
+	 * must then not call read_more() again. */
 	bool is_reading;
 	struct upload_job_read {
 		struct upload_job *job;
@@ -60,10 +52,8 @@ struct upload_job {
 	} reads[UPLOAD_JOB_READS];
 };
 
-/*
- * Begins to upload job->batch, which must not be empty. Returns false if out of
- * memory.
- */
+/* Begins to upload job->batch, which must not be empty. Returns false if out of
+ * memory. */
 RFS_MUST_USE bool upload_job_start(struct upload_job *job);
 
 /* Call it regularly: it continues or ends a paused job. */

@@ -1,5 +1,4 @@
-/*
- * Sends requests ("questions") to the storaged of the other nodes, over the
+/* Sends requests ("questions") to the storaged of the other nodes, over the
  * links of proto/links.h. serve_peers.h answers their requests to this node.
  *
  * The peers are the cluster's members (members.h), which change at run time.
@@ -37,12 +36,10 @@ struct cluster_deps {
 struct cluster_events {
 	/* Called when a further peer has connected, and can be asked. */
 	void (*connected)(void *ctx);
-	/*
-	 * Handlers for incoming frames, as in struct links_kind. take_client()
+	/* Handlers for incoming frames, as in struct links_kind. take_client()
 	 * sees the first frame of a connection, and takes the connection if the
 	 * sender is not a node. Otherwise hello() gets that frame, and
-	 * identifies the peer. asked() gets each later request of the peer.
-	 */
+	 * identifies the peer. asked() gets each later request of the peer. */
 	bool (*take_client)(void *ctx, struct conn *conn,
 			    const struct frame *frame);
 	struct link *(*hello)(void *ctx, struct inbound *in,
@@ -55,27 +52,21 @@ struct cluster_events {
  * (logged). */
 struct cluster *cluster_new(const struct cluster_deps *deps,
 			    const struct cluster_events *events, void *ctx);
-/*
- * Ends the open requests to peers with CLOSED; later requests also fail with
- * CLOSED. This function and cluster_free() accept NULL.
- */
+/* Ends the open requests to peers with CLOSED; later requests also fail with
+ * CLOSED. This function and cluster_free() accept NULL. */
 void cluster_stop_asking(struct cluster *cluster);
 void cluster_free(struct cluster *cluster);
 
-/*
- * Replaces the member list in *deps.members. Before the event loop sleeps
+/* Replaces the member list in *deps.members. Before the event loop sleeps
  * again, new members are dialled, and links to nodes that left or changed are
- * closed. Requests on those links end with CLOSED.
- */
+ * closed. Requests on those links end with CLOSED. */
 void cluster_set_members(struct cluster *cluster,
 			 const struct members *members);
 
-/*
- * Returns the cluster's version, the newest format of log commands that nodes
+/* Returns the cluster's version, the newest format of log commands that nodes
  * may propose (log/version.h). The result reflects only the entries that this
  * node has applied, so it may be too low. Before refusing a request because of
- * a low version, wait until the state is up to date (the read barrier).
- */
+ * a low version, wait until the state is up to date (the read barrier). */
 uint32_t cluster_version(const struct cluster *cluster);
 
 /* Returns the newest command format that this peer can apply, or 0 if the peer
@@ -85,22 +76,18 @@ uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node);
 /* Returns true if `node` is connected, so that requests can be sent to it. */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
 
-/*
- * cluster_puts() returns the connection on which chunks are sent to `node`.
+/* cluster_puts() returns the connection on which chunks are sent to `node`.
  * cluster_gets() returns the flow-control window for chunks that are fetched
  * from it. Both return NULL if the node is not connected. The results are valid
- * until the event loop handles its next event.
- */
+ * until the event loop handles its next event. */
 struct put_lane *cluster_puts(const struct cluster *cluster, uint32_t node);
 const struct flow_window *cluster_gets(const struct cluster *cluster,
 				       uint32_t node);
 
 /* Returns the links to all peers, for status reports. */
 const struct links *cluster_links(const struct cluster *cluster);
-/*
- * Sends a status request over link->out, which must be ready. It is the
- * callback of type reports_ask.
- */
+/* Sends a status request over link->out, which must be ready. It is the
+ * callback of type reports_ask. */
 enum rfs_err cluster_ask_status(struct link *link,
 				const DistributedFs__PeerControl *question);
 
@@ -117,34 +104,28 @@ uint32_t cluster_connected(const struct cluster *cluster);
  * called once, from the loop, with CLOSED if no answer came. If a function
  * returns CLOSED or FULL, nothing was sent and the callback is not called. */
 
-/*
- * cluster_forward() asks the raftd of `node` to append a command to the log, as
+/* cluster_forward() asks the raftd of `node` to append a command to the log, as
  * raftd_link_propose() does locally. Set `numbered` if the command carries a
  * client's sequence number. For such a command, `node` may delay the answer OK
- * by some milliseconds.
- */
+ * by some milliseconds. */
 typedef void cluster_forwarded(void *ctx, enum rfs_err err, uint64_t index,
 			       uint64_t term);
 RFS_MUST_USE enum rfs_err
 cluster_forward(struct cluster *cluster, uint32_t node, struct bytes command,
 		bool numbered, cluster_forwarded *proposed, void *ctx);
 
-/*
- * cluster_get() asks `node` for a chunk of `bytes` bytes. done() gets the data,
+/* cluster_get() asks `node` for a chunk of `bytes` bytes. done() gets the data,
  * which is not verified here and is borrowed for the call. NOENT means that the
  * node has no copy, and CORRUPT that its copy is damaged. The request is always
- * sent at once; `bytes` counts as in flight in the window of cluster_gets().
- */
+ * sent at once; `bytes` counts as in flight in the window of cluster_gets(). */
 typedef void cluster_get_done(void *ctx, enum rfs_err err, const void *data,
 			      size_t bytes);
 RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, uint32_t bytes,
 				      cluster_get_done *done, void *ctx);
 
-/*
- * Like cluster_get(), but fetches the chunk in its on-disk form, with head and
- * checksums (disk/rawcopy.h), even if the node's copy is damaged.
- */
+/* Like cluster_get(), but fetches the chunk in its on-disk form, with head and
+ * checksums (disk/rawcopy.h), even if the node's copy is damaged. */
 RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
 					    uint32_t node, uint64_t chunk,
 					    uint32_t bytes,
@@ -158,20 +139,16 @@ RFS_MUST_USE enum rfs_err cluster_get_object(struct cluster *cluster,
 					     uint64_t offset, uint32_t bytes,
 					     cluster_get_done *done, void *ctx);
 
-/*
- * Like cluster_get(), but asks `node` to confirm that it has just read chunks
+/* Like cluster_get(), but asks `node` to confirm that it has just read chunks
  * back from the object store with the right hash. `asked` is the encoded
  * request (bucket/evidence.h). The call does not count in the flow-control
- * window, and has no time limit.
- */
+ * window, and has no time limit. */
 RFS_MUST_USE enum rfs_err
 cluster_get_evidence(struct cluster *cluster, uint32_t node, struct bytes asked,
 		     cluster_get_done *done, void *ctx);
 
-/*
- * Like cluster_get_evidence(), but `node` confirms that it has just read the
- * chunks from its own disk (data/read_back.h).
- */
+/* Like cluster_get_evidence(), but `node` confirms that it has just read the
+ * chunks from its own disk (data/read_back.h). */
 RFS_MUST_USE enum rfs_err
 cluster_get_read_back(struct cluster *cluster, uint32_t node,
 		      struct bytes asked, cluster_get_done *done, void *ctx);
@@ -196,11 +173,9 @@ RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,
 					      cluster_report_done *done,
 					      void *ctx);
 
-/*
- * cluster_sync() asks `node` to make up to CLUSTER_SYNC_MAX chunks durable that
+/* cluster_sync() asks `node` to make up to CLUSTER_SYNC_MAX chunks durable that
  * it has written without a sync (staging_sync()). Bit i of `durable` is set if
- * pieces[i] is durable there. If the connection is lost, `durable` is 0.
- */
+ * pieces[i] is durable there. If the connection is lost, `durable` is 0. */
 #define CLUSTER_SYNC_MAX 64u
 struct command_piece;
 typedef void cluster_synced(void *ctx, uint64_t durable);

@@ -1,5 +1,4 @@
-/*
- * The members of the cluster as storaged sees them. cluster_set_members()
+/* The members of the cluster as storaged sees them. cluster_set_members()
  * replaces the list as a whole.
  *
  * At first the members are the nodes of raftfs.conf, all as voters. After
@@ -33,10 +32,8 @@ struct members {
 	/* The log index of this membership; 0 if it comes from the
 	 * configuration. */
 	uint64_t index;
-	/*
-	 * The random number that identifies the cluster. It changes when an
-	 * operator rescues the cluster after the loss of its majority.
-	 */
+	/* The random number that identifies the cluster. It changes when an
+	 * operator rescues the cluster after the loss of its majority. */
 	uint64_t lineage;
 	bool joint;
 	uint32_t count;
@@ -59,33 +56,25 @@ const struct member *members_find(const struct members *members, uint32_t id);
  * place in the list. */
 bool members_decide(const struct members *members, uint32_t set);
 
-/*
- * Returns true if copies on the members in `set` are enough for new file data
+/* Returns true if copies on the members in `set` are enough for new file data
  * to count as safely stored. `set` has a bit for each position in the list.
- * common/holders.h has the rule.
- */
+ * common/holders.h has the rule. */
 bool members_hold(const struct members *members, uint32_t set);
 struct holders members_holders(const struct members *members);
 
-/*
- * Returns a mask with only the bit for the position of node `id` in the list,
- * or 0 if that node is not a member.
- */
+/* Returns a mask with only the bit for the position of node `id` in the list,
+ * or 0 if that node is not a member. */
 uint32_t members_bit(const struct members *members, uint32_t id);
 
-/*
- * Returns the role of node `id`, which says what file data the node keeps.
- * Returns ROLE_DATA for a node that is not a member.
- */
+/* Returns the role of node `id`, which says what file data the node keeps.
+ * Returns ROLE_DATA for a node that is not a member. */
 enum role members_role(const struct members *members, uint32_t id);
 bool members_is_witness(const struct members *members, uint32_t id);
 
-/*
- * These return masks with a bit for each position in the list. A witness keeps
+/* These return masks with a bit for each position in the list. A witness keeps
  * only the file data that a data node lacks. An excused witness counts towards
  * a chunk's majority without keeping a copy. During a joint configuration, both
- * old and new voters count as voters.
- */
+ * old and new voters count as voters. */
 uint32_t members_witnesses(const struct members *members);
 uint32_t members_excused(const struct members *members);
 uint32_t members_data_voters(const struct members *members);

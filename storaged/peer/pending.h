@@ -18,11 +18,9 @@ struct pending_link {
 	uint64_t id;
 };
 
-/*
- * Adds `item`, which embeds `link`, and returns its new id, which is at least
+/* Adds `item`, which embeds `link`, and returns its new id, which is at least
  * 1. The item is borrowed until pending_take() or pending_take_any() returns
- * it.
- */
+ * it. */
 uint64_t pending_add(struct pending *pending, void *item,
 		     struct pending_link *link);
 

@@ -1,25 +1,19 @@
-/*
- * Records who a client is, so that tools can show it to people. The description
+/* Records who a client is, so that tools can show it to people. The description
  * is a ClientInfo message, which is kept with the client's session
- * (core/session/profiles.h).
- */
+ * (core/session/profiles.h). */
 #ifndef RAFTFS_STORAGED_REQUEST_IDENTITY_H
 #define RAFTFS_STORAGED_REQUEST_IDENTITY_H
 
 #include "storaged/request/request.h"
 
-/*
- * Fills in what the peer credentials of the unix socket `fd` show about the
- * client's process.
- */
+/* Fills in what the peer credentials of the unix socket `fd` show about the
+ * client's process. */
 void identity_of_socket(struct client *client, int fd);
 
-/*
- * For a request that opens or renews a session: adds a description of the
+/* For a request that opens or renews a session: adds a description of the
  * client to the log command, unless the state already has it for this session.
  * request->command may be reallocated. Returns NOT_OWNER if an administrator
- * has banned (fenced) the session.
- */
+ * has banned (fenced) the session. */
 RFS_MUST_USE enum rfs_err identity_attach(struct request *request,
 					  struct kv *kv);
 

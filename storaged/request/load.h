@@ -1,5 +1,4 @@
-/*
- * Counts requests by user, program and path, for `raftfs top`.
+/* Counts requests by user, program and path, for `raftfs top`.
  *
  * Only a mount knows the programs behind its requests, so a mount counts them
  * itself, and reports the sums. The node counts for all other clients. Each
@@ -25,37 +24,27 @@ struct load *load_new(struct ev_loop *loop, struct state *state,
 		      struct paths *paths);
 void load_free(struct load *load); /* may be NULL */
 
-/*
- * Counts one read or change. Call it with the reply, before the reply's inode
- * numbers are rewritten for a remote client.
- */
+/* Counts one read or change. Call it with the reply, before the reply's inode
+ * numbers are rewritten for a remote client. */
 void load_count(struct load *load, const struct request *request,
 		const DistributedFs__FileReply *reply);
 
-/*
- * load_take_report() and load_answer() begin a read transaction on the state
- * (state_begin_read()). So the caller must not have one open.
- */
+/* load_take_report() and load_answer() begin a read transaction on the state
+ * (state_begin_read()). So the caller must not have one open. */
 
-/*
- * Adds the counts that a mount reports with OP_REPORT_LOAD. The caller sends
+/* Adds the counts that a mount reports with OP_REPORT_LOAD. The caller sends
  * the answer. Errors: BUSY if the path of the mount's root is not known yet;
- * INVALID.
- */
+ * INVALID. */
 RFS_MUST_USE enum rfs_err load_take_report(struct load *load,
 					   const struct request *request);
 
-/*
- * Returns the requests counted since the same `raftfs top` last asked. The
- * result is valid until the event loop runs again.
- */
+/* Returns the requests counted since the same `raftfs top` last asked. The
+ * result is valid until the event loop runs again. */
 DistributedFs__Load *load_answer(struct load *load,
 				 const DistributedFs__LoadQuestion *question);
 
-/*
- * Returns for how many milliseconds mounts should go on reporting their request
- * counts, or 0 if no `raftfs top` is running.
- */
+/* Returns for how many milliseconds mounts should go on reporting their request
+ * counts, or 0 if no `raftfs top` is running. */
 uint32_t load_wanted_ms(const struct load *load);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Counts the reads and writes of clients, for the node as a whole and for each
+/* Counts the reads and writes of clients, for the node as a whole and for each
  * client.
  *
  * All connections of one process, or of one remote client, share one set of
@@ -48,20 +47,16 @@ struct meter *meter_withdraw(struct meter *meter);
 
 void meter_begin(struct metered *metered, struct meter *meter,
 		 const DistributedFs__FileRequest *request, int64_t raw_ns);
-/*
- * Notes the reply to a request in its measurement. If a request gets several
- * replies, the last one counts.
- */
+/* Notes the reply to a request in its measurement. If a request gets several
+ * replies, the last one counts. */
 void meter_reply(struct metered *metered,
 		 const DistributedFs__FileReply *reply);
 void meter_end(const struct metered *metered, int64_t raw_ns);
 
-/*
- * meters_report() adds the node's totals to *activity, a message from
+/* meters_report() adds the node's totals to *activity, a message from
  * activity_begin(). meters_list() adds the counters of each client. The message
  * then points into `meters`. Only root is told the programs and processes of
- * other users.
- */
+ * other users. */
 void meters_report(struct meters *meters, DistributedFs__Activity *activity);
 void meters_list(struct meters *meters, uint32_t asker_uid,
 		 DistributedFs__Activity *activity);

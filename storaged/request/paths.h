@@ -1,5 +1,4 @@
-/*
- * Finds the path of an inode, for display. It checks no permission.
+/* Finds the path of an inode, for display. It checks no permission.
  *
  * The state maps only names to inodes, not the reverse. So this module caches
  * the names that it was told or has found, and checks them against the state at
@@ -31,12 +30,10 @@ void paths_free(struct paths *paths); /* may be NULL */
 void paths_learn(struct paths *paths, uint64_t dir, struct bytes name,
 		 uint64_t ino);
 
-/*
- * Writes one of the inode's paths into `path`, in the format of
+/* Writes one of the inode's paths into `path`, in the format of
  * common/path_build.h. For a removed inode, it writes the last known path. An
  * inode of a snapshot or another past state gets the path /.raftfs. Returns
- * BUSY while a search runs (ask again), and NOENT if the inode has no name.
- */
+ * BUSY while a search runs (ask again), and NOENT if the inode has no name. */
 RFS_MUST_USE enum rfs_err paths_find(struct paths *paths, struct kv *kv,
 				     uint64_t ino, char *path, size_t size);
 

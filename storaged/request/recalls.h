@@ -1,5 +1,4 @@
-/*
- * Asks a session to return its delegation, when a read of another session needs
+/* Asks a session to return its delegation, when a read of another session needs
  * the delegated objects. Such a request is a "recall".
  *
  * A delegation is a session's exclusive right to some directories (a "hold",
@@ -32,20 +31,16 @@ struct recalls *recalls_new(const struct recalls_deps *deps);
 /* Call it after submit_stop(). Accepts NULL. */
 void recalls_free(struct recalls *recalls);
 
-/*
- * Returns true if another session has a delegation (an exclusive right) for
+/* Returns true if another session has a delegation (an exclusive right) for
  * anything that `ask` names. In that case it makes sure that the session is
  * asked to return the delegation. `kv` must be the present state; the call
- * moves its cursor.
- */
+ * moves its cursor. */
 RFS_MUST_USE bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 				 const struct delegations_ask *ask);
 
-/*
- * Returns true if a delegation exists that began at or before the log index
+/* Returns true if a delegation exists that began at or before the log index
  * `index`. In that case the holders of all delegations are asked to return
- * them.
- */
+ * them. */
 RFS_MUST_USE bool recalls_older(struct recalls *recalls, struct kv *kv,
 				uint64_t index);
 

@@ -49,12 +49,10 @@ struct remote {
 	size_t section;
 };
 
-/*
- * Makes `client` the remote client that `config` describes. It sets the
+/* Makes `client` the remote client that `config` describes. It sets the
  * client's user, the label of its sessions, its share of the per-user limits,
  * and the callback that rewrites its replies. It also allocates client->remote,
- * which the caller must free().
- */
+ * which the caller must free(). */
 void remote_identify(const struct remote_deps *deps, struct client *client,
 		     const struct config_client *config);
 
@@ -62,24 +60,19 @@ void remote_identify(const struct remote_deps *deps, struct client *client,
 bool remote_is_current(const struct remote *remote,
 		       const struct config *config);
 
-/*
- * Answers a remote client's first frame, with `err` and `reason` if the client
+/* Answers a remote client's first frame, with `err` and `reason` if the client
  * is refused. `remote` is NULL for a refused client, and for a guest (root on
- * another node, authenticated by that node's key).
- */
+ * another node, authenticated by that node's key). */
 void remote_welcome(const struct runtime *rt, struct conn *conn,
 		    const struct remote *remote, enum rfs_err err,
 		    const char *reason);
 
-/*
- * Checks a remote client's request before it waits for a fresh state, and sets
+/* Checks a remote client's request before it waits for a fresh state, and sets
  * request->who to the user that it acts as. Returns false if the request is
- * refused; it is then answered, now or later.
- */
+ * refused; it is then answered, now or later. */
 bool remote_admit(struct request *request);
 
-/*
- * Makes those checks of a request that need the present state. Returns
+/* Makes those checks of a request that need the present state. Returns
  * OTHER_CLUSTER if the cluster has got a new identity since the request came,
  * because an operator rescued it. Apart from that, a local client always gets
  * OK.
@@ -92,20 +85,16 @@ bool remote_admit(struct request *request);
  */
 RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
 
-/*
- * Returns true if the client may see the past state of the tree (a "moment",
+/* Returns true if the client may see the past state of the tree (a "moment",
  * such as a snapshot) that `tag` identifies. A remote client may see it if its
  * exported directory had the same path then. Always true for a local client.
- * Moves the cursor of `present`.
- */
+ * Moves the cursor of `present`. */
 bool remote_sees_moment(const struct request *request, struct kv *present,
 			uint64_t tag);
 
-/*
- * Returns the ticket for an inode that a listing shows to a remote client. A
+/* Returns the ticket for an inode that a listing shows to a remote client. A
  * ticket is the node's signature, which the client must present to use that
- * inode number.
- */
+ * inode number. */
 uint64_t remote_ticket(const struct request *request, uint64_t ino);
 
 #endif

@@ -35,15 +35,12 @@
 #include "storaged/request/remote_batch.h"
 #include "storaged/runtime.h"
 
-/*
- * The most directory delegations (holds) that one remote client may have at a
- * time.
- */
+/* The most directory delegations (holds) that one remote client may have at a
+ * time. */
 #define REMOTE_HOLDS_MAX	 32u
 #define REMOTE_HOLDS_NUMBERS_MAX 4096u
 #define REMOTE_HOLDS_RETURN_NS	 (30 * NS_PER_SEC)
-/*
- * The time that a remote client gets for returning a recalled delegation that
+/* The time that a remote client gets for returning a recalled delegation that
  * "guards". Other sessions' changes wait for the holder of such a delegation
  * even after the cluster has ended it by force.
  *
@@ -72,14 +69,11 @@ struct remote_holds_deps {
 struct remote_holds *remote_holds_new(const struct remote_holds_deps *deps);
 void remote_holds_free(struct remote_holds *holds); /* may be NULL */
 
-/*
- * Call it after applying a log entry that may have asked a client to return a
- * directory delegation (hold).
- */
+/* Call it after applying a log entry that may have asked a client to return a
+ * directory delegation (hold). */
 void remote_holds_recalled(struct remote_holds *holds);
 
-/*
- * Returns OK if the remote client may enlarge a directory delegation (hold) by
+/* Returns OK if the remote client may enlarge a directory delegation (hold) by
  * a directory, by inode numbers or by reserved quota. `section` is the client's
  * index in config->clients, and `label` is the label of its sessions.
  *
@@ -92,8 +86,7 @@ RFS_MUST_USE enum rfs_err remote_holds_may_grow(struct remote_holds *holds,
 						const char *label,
 						const struct command *command);
 
-/*
- * Returns OK if this batch of delegated changes may go into the log. Returns
+/* Returns OK if this batch of delegated changes may go into the log. Returns
  * HOLD_LOST if the client has not returned its recalled delegation in time.
  *
  * The function recalls the delegation if the disk is full, or if a directory

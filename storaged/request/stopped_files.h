@@ -1,5 +1,4 @@
-/*
- * Keeps a mount's report that it is "stopped": its calls fail with EIO, for all
+/* Keeps a mount's report that it is "stopped": its calls fail with EIO, for all
  * files or for some, because changes were lost (rule F38).
  *
  * The node shows the report in its status while the mount's connection lasts.

@@ -1,5 +1,4 @@
-/*
- * Enforces the per-user limits on connections, request memory, sessions and
+/* Enforces the per-user limits on connections, request memory, sessions and
  * open files. The storage section of raftfs.conf(5) sets the limits, and
  * user_limits.h keeps the counts.
  *
@@ -34,37 +33,27 @@ struct admission_deps {
  * heartbeat. */
 uint64_t admission_clients_max(void);
 
-/*
- * Counts a new connection in `share`, the usage of its user. Returns false if
+/* Counts a new connection in `share`, the usage of its user. Returns false if
  * that exceeds a limit. The client has then been sent a notice, and the caller
- * still owns `fd`.
- */
+ * still owns `fd`. */
 bool admission_client(struct share *share, int fd);
-/*
- * Like admission_client(), but sends no notice. After false, the caller sends
- * the text in `reason` to the client.
- */
+/* Like admission_client(), but sends no notice. After false, the caller sends
+ * the text in `reason` to the client. */
 bool admission_connection(struct share *share, char reason[SHARE_REASON_BYTES]);
 
-/*
- * Checks a request that has begun to arrive; it handles conn_events.begun.
+/* Checks a request that has begun to arrive; it handles conn_events.begun.
  * Returns false if the request would exceed its user's memory limit; the
- * request has then been answered.
- */
+ * request has then been answered. */
 bool admission_frame(struct client *client, const struct frame *frame,
 		     uint32_t arrived_bytes);
 
-/*
- * Charges a complete request to its user's limits until it is answered. Returns
- * false if the request was refused and answered.
- */
+/* Charges a complete request to its user's limits until it is answered. Returns
+ * false if the request was refused and answered. */
 bool admission_request(const struct admission_deps *deps,
 		       struct request *request);
 
-/*
- * Updates the user's counts of sessions and open files. Call it when a change
- * of this client was applied, because the change may have closed some.
- */
+/* Updates the user's counts of sessions and open files. Call it when a change
+ * of this client was applied, because the change may have closed some. */
 void admission_result(struct client *client,
 		      const struct machine_result *result);
 

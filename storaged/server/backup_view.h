@@ -1,5 +1,4 @@
-/*
- * A view is the whole file tree as it was at one log index. A backup reads from
+/* A view is the whole file tree as it was at one log index. A backup reads from
  * a view for a long time, while other clients write.
  *
  * A view is the newest snapshot file, opened as a separate LMDB environment. So
@@ -48,25 +47,20 @@ struct views_deps {
 
 /* Returns NULL if out of memory. */
 struct views *views_new(const struct views_deps *deps);
-/*
- * Ends the waiting requests to open a view with CLOSED. Call it after
- * read_barrier_stop(). Accepts NULL.
- */
+/* Ends the waiting requests to open a view with CLOSED. Call it after
+ * read_barrier_stop(). Accepts NULL. */
 void views_stop(struct views *views);
 /* No request may be under way. Accepts NULL. */
 void views_free(struct views *views);
 
-/*
- * Describes a running backup in status->backup, which then points to static
+/* Describes a running backup in status->backup, which then points to static
  * memory. Among the open views that still protect their chunks from deletion,
  * it reports the one that has been idle longest. Without such a view it does
- * nothing.
- */
+ * nothing. */
 void views_report(const struct views *views,
 		  DistributedFs__StorageStatus *status);
 
-/*
- * Answers OP_OPEN_VIEW: gives the client a frozen state of the tree for a
+/* Answers OP_OPEN_VIEW: gives the client a frozen state of the tree for a
  * backup, in place of its earlier one. Refusals: PERM for all but root and the
  * user that storaged runs as; NOTSUP on a witness, which keeps no full copy of
  * the data; NOT_WHOLE while this node lacks data, unless VIEW_PARTIAL is set.
@@ -80,24 +74,19 @@ RFS_MUST_USE enum rfs_err backup_view_find(const struct request *request,
 					   struct backup_view **view,
 					   const char **reason);
 
-/*
- * Returns true if the request's view no longer protects its chunks from
- * deletion, because writers needed the room.
- */
+/* Returns true if the request's view no longer protects its chunks from
+ * deletion, because writers needed the room. */
 bool backup_view_has_let_go(const struct request *request);
 
 /* Call it when the client's connection is closed. It ends the client's view. */
 void backup_view_drop(struct client *client);
 
-/*
- * backup_view_hold() takes a reference that keeps the view open, and
- * backup_view_release() drops it. `view` may be NULL.
- */
+/* backup_view_hold() takes a reference that keeps the view open, and
+ * backup_view_release() drops it. `view` may be NULL. */
 struct backup_view *backup_view_hold(struct backup_view *view);
 void backup_view_release(struct backup_view *view);
 
-/*
- * Begins a read in *kv: of `view`, or of the present state if `view` is NULL.
+/* Begins a read in *kv: of `view`, or of the present state if `view` is NULL.
  */
 RFS_MUST_USE enum rfs_err backup_view_begin_read(struct state *state,
 						 struct backup_view *view,

@@ -1,5 +1,4 @@
-/*
- * Compaction: the leader rewrites ranges of files that waste space or are slow
+/* Compaction: the leader rewrites ranges of files that waste space or are slow
  * to read.
  *
  * core/compaction/agenda.h keeps the list of such ranges, the agenda. This
@@ -33,32 +32,24 @@ struct compactor_deps {
 };
 
 struct compactor *compactor_new(const struct compactor_deps *deps);
-/*
- * After compactor_stop(), no new work begins. This function and
- * compactor_free() accept NULL.
- */
+/* After compactor_stop(), no new work begins. This function and
+ * compactor_free() accept NULL. */
 void compactor_stop(struct compactor *compactor);
-/*
- * Saves the list of file ranges that await compaction, which blocks, and frees
+/* Saves the list of file ranges that await compaction, which blocks, and frees
  * the compactor. Call it when no answer of a worker, a peer or the log can come
- * any more.
- */
+ * any more. */
 void compactor_free(struct compactor *compactor);
 
-/*
- * Notes which file ranges the log entry at `index` has changed, as candidates
- * for compaction. Call it from state_events.changes.
- */
+/* Notes which file ranges the log entry at `index` has changed, as candidates
+ * for compaction. Call it from state_events.changes. */
 void compactor_changes(struct compactor *compactor,
 		       const struct machine_effects *effects, uint64_t index);
 
 /* Call it once a second. */
 void compactor_tick(struct compactor *compactor);
 
-/*
- * Returns true if this node leads, and has file ranges left to check for
- * compaction.
- */
+/* Returns true if this node leads, and has file ranges left to check for
+ * compaction. */
 bool compactor_has_work(const struct compactor *compactor);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Combines the keep-alives of several clients of this node into one log entry.
+/* Combines the keep-alives of several clients of this node into one log entry.
  *
  * A keep-alive is a command that even an idle mount sends. It renews the
  * mount's session, or reports which removed files the mount has open. A
@@ -21,10 +20,8 @@ struct keepalives_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct submit *submit;
-	/*
-	 * called with the outcome of each keep-alive; `ctx` is its struct
-	 * request
-	 */
+	/* called with the outcome of each keep-alive; `ctx` is its struct
+	 * request */
 	submit_done *done;
 };
 

@@ -29,25 +29,19 @@ struct mutation_deps {
 
 /* Returns NULL if out of memory. */
 struct mutations *mutations_new(const struct mutation_deps *deps);
-/*
- * Submits the writes and session renewals that this module has delayed in order
- * to group them. Call it before submit_stop(). Accepts NULL.
- */
+/* Submits the writes and session renewals that this module has delayed in order
+ * to group them. Call it before submit_stop(). Accepts NULL. */
 void mutations_stop(struct mutations *mutations);
 void mutations_free(struct mutations *mutations); /* may be NULL */
 
-/*
- * Carries out a request that changes something, and answers it when its log
- * command is applied or has failed.
- */
+/* Carries out a request that changes something, and answers it when its log
+ * command is applied or has failed. */
 void mutation_start(struct mutations *mutations, struct request *request);
 
-/*
- * Answers a request with FileRequest.awaits_streams. The node normally holds
+/* Answers a request with FileRequest.awaits_streams. The node normally holds
  * back some writes, in order to sync several together. This request says that a
  * program now waits for the client's earlier writes, so they are no longer held
- * back.
- */
+ * back. */
 void mutations_await_streams(struct mutations *mutations,
 			     struct request *request);
 

@@ -8,10 +8,8 @@
 #include "proto/conn.h"
 #include "storaged/data/upload.h"
 
-/*
- * Call it from conn_events.grown, when more of a large request has arrived.
- * arrived_bytes says how much of the frame is there.
- */
+/* Call it from conn_events.grown, when more of a large request has arrived.
+ * arrived_bytes says how much of the frame is there. */
 void preview_request(struct uploads *uploads, const struct frame *frame,
 		     uint32_t arrived_bytes);
 

@@ -16,8 +16,7 @@ struct quotas_deps {
  * every node of the cluster is known to apply the command. */
 void quotas_set(const struct quotas_deps *deps, struct request *request);
 
-/*
- * Answers OP_QUOTAS from the state `kv`. If it returns an error, it has sent no
+/* Answers OP_QUOTAS from the state `kv`. If it returns an error, it has sent no
  * answer. A user other than root sees that user's own quota, and the quotas of
  * the directories that the request names.
  *
@@ -28,10 +27,8 @@ void quotas_set(const struct quotas_deps *deps, struct request *request);
  */
 RFS_MUST_USE enum rfs_err quotas_list(struct request *request, struct kv *kv);
 
-/*
- * Lowers the space figures in a STATFS reply to what the quota of the request's
- * inode allows.
- */
+/* Lowers the space figures in a STATFS reply to what the quota of the request's
+ * inode allows. */
 void quotas_narrow(const struct request *request, struct kv *kv,
 		   DistributedFs__FileReply *reply);
 

@@ -1,5 +1,4 @@
-/*
- * Answers requests that change nothing: lookups, attributes, listings, data.
+/* Answers requests that change nothing: lookups, attributes, listings, data.
  *
  * A read first waits until this node's state is up to date (read barrier).
  * Reads of a backup's frozen state skip that wait, and so do polls for removed

@@ -1,8 +1,6 @@
-/*
- * Read-ahead for files that are read sequentially and whose chunks are not on
+/* Read-ahead for files that are read sequentially and whose chunks are not on
  * this node's disk. It fetches the next chunks early. The more of a file was
- * read, the further ahead it fetches. fetch.h limits the memory.
- */
+ * read, the further ahead it fetches. fetch.h limits the memory. */
 #ifndef RAFTFS_STORAGED_SERVER_READ_AHEAD_H
 #define RAFTFS_STORAGED_SERVER_READ_AHEAD_H
 
@@ -18,10 +16,8 @@ struct read_stream {
 	uint64_t read_end;
 	uint64_t asked_end; /* chunks were requested up to this file offset */
 	uint64_t goal;	    /* chunks should be requested up to this offset */
-	/*
-	 * The value of the counter read_ahead.uses at this stream's last read.
-	 * The slot with the lowest value is the least recently used.
-	 */
+	/* The value of the counter read_ahead.uses at this stream's last read.
+	 * The slot with the lowest value is the least recently used. */
 	uint64_t used;
 };
 
@@ -38,19 +34,15 @@ struct read_ahead {
 void read_ahead_missed(struct read_ahead *ahead, uint64_t ino, uint64_t offset,
 		       uint64_t end);
 
-/*
- * Call it for each read of the bytes from `offset` to `end`. If the read
+/* Call it for each read of the bytes from `offset` to `end`. If the read
  * continues a sequential stream that needs more chunks, returns that stream for
- * read_ahead_fetch(). Otherwise returns NULL.
- */
+ * read_ahead_fetch(). Otherwise returns NULL. */
 struct read_stream *read_ahead_follow(struct read_ahead *ahead, uint64_t ino,
 				      uint64_t offset, uint64_t end);
 
-/*
- * Requests the stream's chunks up to the file offset stream->goal. `ino` is the
+/* Requests the stream's chunks up to the file offset stream->goal. `ino` is the
  * file's inode number in `kv`. `kv` must have the file's extents at least up to
- * that offset.
- */
+ * that offset. */
 void read_ahead_fetch(struct read_ahead *ahead, struct read_stream *stream,
 		      struct kv *kv, uint64_t ino);
 

@@ -29,10 +29,8 @@ struct readfile_deps {
 
 /* Returns NULL if out of memory. */
 struct readfile *readfile_new(const struct readfile_deps *deps);
-/*
- * Frees the module; remaining reads end with CLOSED. Call it after the worker
- * threads and the fetch module have ended. Accepts NULL.
- */
+/* Frees the module; remaining reads end with CLOSED. Call it after the worker
+ * threads and the fetch module have ended. Accepts NULL. */
 void readfile_free(struct readfile *readfile);
 
 /* An open chunk file of this node that contains the whole requested range. The
@@ -46,11 +44,9 @@ struct readfile_loan {
 	uint64_t end;
 	/* the offset in the chunk that matches `start` */
 	uint32_t chunk_offset;
-	/*
-	 * The holes in that range, each as an offset from `start` and a length.
+	/* The holes in that range, each as an offset from `start` and a length.
 	 * The holes take no space in the chunk: compaction has stored the bytes
-	 * between them one after the other.
-	 */
+	 * between them one after the other. */
 	uint32_t holes[2 * READFILE_HOLES_MAX];
 	uint32_t hole_count;
 };
@@ -59,13 +55,10 @@ struct readfile_answer {
 	/* NULL if the answer is in `data` instead. */
 	const struct readfile_loan *loan;
 	const uint8_t *data;
-	/*
-	 * The reference-counted buffer in which `data` lies (proto/block.h), or
-	 * NULL. The callback may take a reference to keep the data.
-	 */
+	/* The reference-counted buffer in which `data` lies (proto/block.h), or
+	 * NULL. The callback may take a reference to keep the data. */
 	void *block;
-	/*
-	 * number of bytes read; less than requested only at the end of the file
+	/* number of bytes read; less than requested only at the end of the file
 	 */
 	uint32_t bytes;
 	struct inode inode;    /* the inode of the version that was read */
@@ -82,18 +75,14 @@ typedef void readfile_done(void *ctx, enum rfs_err err,
 struct backup_view;
 
 struct readfile_question {
-	/*
-	 * the frozen state of a backup to read from; NULL reads the present
-	 * state
-	 */
+	/* the frozen state of a backup to read from; NULL reads the present
+	 * state */
 	struct backup_view *view;
 	uint64_t ino;
 	uint64_t offset;
 	uint64_t length; /* cut to READFILE_MAX_BYTES */
-	/*
-	 * The answer may be an open chunk file (struct readfile_loan) instead
-	 * of the data.
-	 */
+	/* The answer may be an open chunk file (struct readfile_loan) instead
+	 * of the data. */
 	bool lend;
 	bool lend_holes; /* The range in that chunk file may have holes. */
 	/* Fail with BUSY instead of waiting for the object store. */
@@ -105,11 +94,9 @@ struct readfile_question {
 	void (*slowed)(void *ctx);
 };
 
-/*
- * Reads a range of a file, and passes the result to done(), perhaps from inside
+/* Reads a range of a file, and passes the result to done(), perhaps from inside
  * this call. The caller must already have waited for an up-to-date state
- * (read_barrier_pass()).
- */
+ * (read_barrier_pass()). */
 void readfile_start(struct readfile *readfile,
 		    const struct readfile_question *question,
 		    readfile_done *done, void *ctx);

@@ -1,8 +1,6 @@
-/*
- * Serves two requests about the sessions of other clients. OP_CALL_SESSIONS
+/* Serves two requests about the sessions of other clients. OP_CALL_SESSIONS
  * asks those clients to report their locks and open files. OP_FENCE bans a
- * client. The sender of these requests needs no session of its own.
- */
+ * client. The sender of these requests needs no session of its own. */
 #ifndef RAFTFS_STORAGED_SERVER_SESSION_ORDERS_H
 #define RAFTFS_STORAGED_SERVER_SESSION_ORDERS_H
 

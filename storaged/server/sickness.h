@@ -30,31 +30,23 @@ struct sickness_deps {
 /* Zero at first, except for deps. It must outlive the pool's threads. */
 struct sickness {
 	struct sickness_deps deps;
-	/*
-	 * raw time at which the running test read of the disk began; 0 if none
-	 * runs
-	 */
+	/* raw time at which the running test read of the disk began; 0 if none
+	 * runs */
 	int64_t probe_raw_ns;
 };
 
-/*
- * Begins a small test read of the disk, unless one is under way. Call it only
- * while clients wait, so that the disk of an idle node can sleep.
- */
+/* Begins a small test read of the disk, unless one is under way. Call it only
+ * while clients wait, so that the disk of an idle node can sleep. */
 void sickness_probe_disk(struct sickness *sickness);
 
-/*
- * Starts a new test read of the disk on a worker thread. Calls done() on the
- * event loop when that read has returned.
- */
+/* Starts a new test read of the disk on a worker thread. Calls done() on the
+ * event loop when that read has returned. */
 void sickness_await_disk(struct sickness *sickness, void (*done)(void *ctx),
 			 void *ctx);
 
 bool sickness_is_present(const struct sickness *sickness);
-/*
- * Returns true if the node keeps its clients waiting because the test read of
- * its disk does not return.
- */
+/* Returns true if the node keeps its clients waiting because the test read of
+ * its disk does not return. */
 bool sickness_is_of_disk(const struct sickness *sickness);
 
 #endif

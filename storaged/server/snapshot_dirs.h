@@ -25,11 +25,9 @@
 #include "storaged/runtime.h"
 #include "storaged/request/request.h"
 
-/*
- * A past state of the tree (a moment) is normally named by its time in
+/* A past state of the tree (a moment) is normally named by its time in
  * /.raftfs/at. If that time selects another moment, because the clock was set
- * back, the name is this prefix plus the moment's tag.
- */
+ * back, the name is this prefix plus the moment's tag. */
 #define SNAPSHOT_DIRS_BY_TAG "moment-"
 
 struct snapshot_dirs_deps {
@@ -45,23 +43,17 @@ struct snapshot_dirs_deps {
 /* Returns true if the request looks up the name /.raftfs. */
 bool snapshot_dirs_is_entrance(const struct request *request);
 
-/*
- * Fills *top with the inode of the virtual directory /.raftfs. Use it if the
+/* Fills *top with the inode of the virtual directory /.raftfs. Use it if the
  * root has no real entry of that name. Returns NOENT if the cluster keeps no
- * past states: no snapshot, and no window of recent history.
- */
+ * past states: no snapshot, and no window of recent history. */
 RFS_MUST_USE enum rfs_err snapshot_dirs_enter(struct kv *kv, struct inode *top);
 
-/*
- * Returns true if `ino` is /.raftfs, or one of the virtual directories or
- * symbolic links in it that lead to past states.
- */
+/* Returns true if `ino` is /.raftfs, or one of the virtual directories or
+ * symbolic links in it that lead to past states. */
 bool snapshot_dirs_have(uint64_t ino);
 
-/*
- * Answers a read of an inode for which snapshot_dirs_have() is true, or
- * OP_SNAPSHOTS or OP_FIND_MOMENT. Call it after read_barrier_pass().
- */
+/* Answers a read of an inode for which snapshot_dirs_have() is true, or
+ * OP_SNAPSHOTS or OP_FIND_MOMENT. Call it after read_barrier_pass(). */
 void snapshot_dirs_answer(struct snapshot_dirs_deps *deps,
 			  struct request *request);
 

@@ -26,8 +26,7 @@ struct space_deps {
 	struct snapshot_sizes *sizes;
 };
 
-/*
- * Returns the size of this node's disk for chunks, and how much more file data
+/* Returns the size of this node's disk for chunks, and how much more file data
  * the node can take before it counts as full. By default, the cluster drops
  * past states of the tree when it needs room, so their data counts as free. If
  * the administrator has set how long they are kept, their data counts as used.
@@ -41,37 +40,30 @@ struct holders_space space_of_node(const struct space_deps *deps,
 
 bool space_is_witness(const struct space_deps *deps);
 
-/*
- * Returns the size of this node's disk for chunks, or 0 if that disk is out of
- * service.
- */
+/* Returns the size of this node's disk for chunks, or 0 if that disk is out of
+ * service. */
 uint64_t space_chunk_disk_bytes(const struct space_deps *deps);
 
 /* Returns true if the object store has the data, and this node keeps only a
  * cache of it. */
 bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 
-/*
- * Returns the bytes on `disk` that only past states of the tree need. Only the
+/* Returns the bytes on `disk` that only past states of the tree need. Only the
  * history that a cluster keeps by default counts; the history for a period that
  * an administrator has chosen does not. Small chunks that came in log entries
- * are counted on the first disk of data_dir.
- */
+ * are counted on the first disk of data_dir. */
 uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
 			    const struct disks_entry *disk);
 
-/*
- * Returns how many bytes can be written before one more data node becomes full.
+/* Returns how many bytes can be written before one more data node becomes full.
  * The figure ignores the object store. It also ignores the space that the
- * cluster could free by dropping past states of the tree.
- */
+ * cluster could free by dropping past states of the tree. */
 uint64_t space_least_room_bytes(const struct space_deps *deps);
 
 /* The figures of df: the data that a writer can store now, through any node. */
 struct holders_space space_now(const struct space_deps *deps, struct kv *kv);
 
-/*
- * Checks whether the range of a FALLOCATE command would fit now. The command
+/* Checks whether the range of a FALLOCATE command would fit now. The command
  * reserves nothing, so this is the only check. Call it before the command is
  * proposed, once this node has applied all committed entries.
  *
@@ -81,29 +73,21 @@ struct holders_space space_now(const struct space_deps *deps, struct kv *kv);
 RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
 				    const struct command *command);
 
-/*
- * Returns true if file data may be sent inside a log entry. No node can refuse
- * such data, so this disk and a majority of the nodes must have room.
- */
+/* Returns true if file data may be sent inside a log entry. No node can refuse
+ * such data, so this disk and a majority of the nodes must have room. */
 bool space_admits_logged(const struct space_deps *deps);
 
-/*
- * Returns true if the cluster is nearly full. Changes that a mount has
- * accepted, but not sent yet, may then have to wait for room (rule H18).
- */
+/* Returns true if the cluster is nearly full. Changes that a mount has
+ * accepted, but not sent yet, may then have to wait for room (rule H18). */
 bool space_is_scarce(const struct space_deps *deps);
 
-/*
- * Returns true if the command must be refused, because its new metadata would
- * take the room that the next full snapshot of the state needs (rule D9).
- */
+/* Returns true if the command must be refused, because its new metadata would
+ * take the room that the next full snapshot of the state needs (rule D9). */
 bool space_refuses_metadata(const struct space_deps *deps,
 			    const struct command *command);
 
-/*
- * Answers OP_ROOM, which asks how much a file may still grow. It answers at
- * once from this node's state, which may be out of date.
- */
+/* Answers OP_ROOM, which asks how much a file may still grow. It answers at
+ * once from this node's state, which may be out of date. */
 void space_answer(const struct space_deps *deps, struct request *request);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Removes undo points early, when disks are full or when their owner has too
+/* Removes undo points early, when disks are full or when their owner has too
  * many (STORAGE.md, V10 and V11). An undo point keeps the tree as it was before
  * a `raftfs snapshot restore`.
  *
@@ -39,52 +38,38 @@ struct undo_room {
 	int64_t pausing_raw_ns;
 	/* Until then, enough space is being freed. */
 	int64_t freeing_raw_ns;
-	/*
-	 * A short pause after an undo point (a state saved before a snapshot
+	/* A short pause after an undo point (a state saved before a snapshot
 	 * restore) was removed. Until this raw time, no further undo point is
-	 * removed, provided that enough space is being freed.
-	 */
+	 * removed, provided that enough space is being freed. */
 	int64_t sparing_raw_ns;
 	int64_t hoping_raw_ns; /* writers wait for room instead of failing */
-	/*
-	 * Writers wait for room until hoping_raw_ns, which moves later whenever
+	/* Writers wait for room until hoping_raw_ns, which moves later whenever
 	 * space is being freed. It moves only until this raw time, so that the
-	 * total wait is limited.
-	 */
+	 * total wait is limited. */
 	int64_t extending_raw_ns;
-	/*
-	 * Until this raw time, the node assumes that removed undo points may
-	 * still free space.
-	 */
+	/* Until this raw time, the node assumes that removed undo points may
+	 * still free space. */
 	int64_t points_raw_ns;
-	/*
-	 * To free space, the node may drop the whole history of past states
+	/* To free space, the node may drop the whole history of past states
 	 * that the cluster keeps by default. After doing so, it does not drop
-	 * the whole history again before this raw time.
-	 */
+	 * the whole history again before this raw time. */
 	int64_t emptied_raw_ns;
 };
 
-/*
- * Call it when a change has failed for lack of disk space. Returns true if room
+/* Call it when a change has failed for lack of disk space. Returns true if room
  * may be freed by dropping old states of the tree. These are the states saved
  * before a snapshot restore (undo points), and the history that the cluster
- * keeps by default. The writer must then try again. `command` may be NULL.
- */
+ * keeps by default. The writer must then try again. `command` may be NULL. */
 bool undo_room_make(struct undo_room *room, const struct command *command);
 
-/*
- * Returns true while room is being freed, and a writer must not send its chunks
+/* Returns true while room is being freed, and a writer must not send its chunks
  * to the nodes but try again later. Each failed attempt would leave unused
- * chunks on the disks that have room.
- */
+ * chunks on the disks that have room. */
 bool undo_room_delays_data(struct undo_room *room);
 
-/*
- * Returns true if the command would give a user more undo points (states saved
+/* Returns true if the command would give a user more undo points (states saved
  * before a snapshot restore) than allowed. An earlier undo point is then
- * removed, and the client must try again.
- */
+ * removed, and the client must try again. */
 bool undo_room_delays_point(struct undo_room *room,
 			    const struct command *command);
 

@@ -1,5 +1,4 @@
-/*
- * Answers the requests of `raftfs sessions` and `raftfs locks` (rule F48).
+/* Answers the requests of `raftfs sessions` and `raftfs locks` (rule F48).
  *
  * Root on a node sees everything. Another user sees only its own sessions and
  * processes. Root of a remote client sees those of that client. If someone else
@@ -30,13 +29,11 @@ RFS_MUST_USE enum rfs_err who_find_names(struct request *request,
 void who_name_session(struct kv *kv, const struct members *members,
 		      uint64_t session, char text[WHO_TEXT_BYTES]);
 
-/*
- * Writes into `text` the names of the mounts that may still have unsent changes
+/* Writes into `text` the names of the mounts that may still have unsent changes
  * after the cluster has ended their directory delegations by force (rule H23).
  * The state `kv` lacks those changes. The text is empty if there is no such
  * mount. The names are also logged, with the subject `what`. `known` is the
- * session of one such mount, or 0.
- */
+ * session of one such mount, or 0. */
 void who_name_unsent(struct kv *kv, const struct members *members,
 		     uint64_t known, const char *what,
 		     char text[WHO_TEXT_BYTES]);

@@ -1,7 +1,5 @@
-/*
- * Answers requests for storaged's status, and administrative commands, on the
- * control socket <run_dir>/storaged.ctl.
- */
+/* Answers requests for storaged's status, and administrative commands, on the
+ * control socket <run_dir>/storaged.ctl. */
 #ifndef RAFTFS_STORAGED_STATUS_CONTROL_H
 #define RAFTFS_STORAGED_STATUS_CONTROL_H
 
@@ -10,11 +8,9 @@
 #include "proto/control_server.h"
 #include "storaged/runtime.h"
 
-/*
- * The structs below list the modules from which the status is read, grouped by
+/* The structs below list the modules from which the status is read, grouped by
  * subject. A status request changes nothing, except that it may begin a
- * checkpoint or a count of missing files.
- */
+ * checkpoint or a count of missing files. */
 struct control_log {
 	const struct applier *applier;
 	const struct raftd_link *raftd_link;
@@ -78,21 +74,17 @@ enum rfs_err control_reply(void *ctx,
 			   const DistributedFs__ControlRequest *request,
 			   DistributedFs__ControlReply *reply);
 
-/*
- * Fills *reply with the status that another node has asked for. It has this
+/* Fills *reply with the status that another node has asked for. It has this
  * storaged's status, and what the supervisor and the shared-memory pages say
  * about this node's other daemons. The reply is valid until the next call of
- * this function or of control_reply().
- */
+ * this function or of control_reply(). */
 void control_report(
 	struct control_deps *deps,
 	const DistributedFs__ControlRequest *asked /* may be NULL */,
 	DistributedFs__ControlReply *reply);
 
-/*
- * Like control_report(), but the reply has only the checksums by which nodes
- * compare their states.
- */
+/* Like control_report(), but the reply has only the checksums by which nodes
+ * compare their states. */
 void control_report_digests(struct control_deps *deps,
 			    DistributedFs__ControlReply *reply);
 

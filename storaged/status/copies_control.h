@@ -1,8 +1,6 @@
-/*
- * Answers the control requests about the copies of chunks on the nodes. It
+/* Answers the control requests about the copies of chunks on the nodes. It
  * reports their status, and serves `raftfs scrub`. It says whether enough
- * copies would remain after a node's removal, and lists the affected files.
- */
+ * copies would remain after a node's removal, and lists the affected files. */
 #ifndef RAFTFS_STORAGED_STATUS_COPIES_CONTROL_H
 #define RAFTFS_STORAGED_STATUS_COPIES_CONTROL_H
 
@@ -26,15 +24,11 @@ struct copies_control *
 copies_control_new(const struct copies_control_deps *deps);
 void copies_control_free(struct copies_control *control); /* may be NULL */
 
-/*
- * The replies and statuses from the functions below are valid until the event
- * loop runs again.
- */
+/* The replies and statuses from the functions below are valid until the event
+ * loop runs again. */
 
-/*
- * Answers the control request CONTROL_COPIES. Also answers CONTROL_DAMAGED if
- * the request has its field `copies` set.
- */
+/* Answers the control request CONTROL_COPIES. Also answers CONTROL_DAMAGED if
+ * the request has its field `copies` set. */
 RFS_MUST_USE enum rfs_err
 copies_control_answer(struct copies_control *control,
 		      const DistributedFs__ControlRequest *request,
@@ -44,11 +38,9 @@ copies_control_answer(struct copies_control *control,
  * current. */
 void copies_control_refresh(struct copies_control *control);
 
-/*
- * Returns the status of this node's chunk copies, or NULL if the state cannot
+/* Returns the status of this node's chunk copies, or NULL if the state cannot
  * be read. If a peer collects the lists of bad chunks, `of_peer` is its
- * request, which is carried out first. Otherwise `of_peer` is NULL.
- */
+ * request, which is carried out first. Otherwise `of_peer` is NULL. */
 DistributedFs__CopiesStatus *
 copies_control_status(struct copies_control *control,
 		      const DistributedFs__CopiesRequest *of_peer);

@@ -5,11 +5,9 @@
 #include "proto/control_server.h"
 #include "storaged/time/wallclocks.h"
 
-/*
- * Proposes the change of the cluster's date that `request` asks for. Call it
+/* Proposes the change of the cluster's date that `request` asks for. Call it
  * from the answer callback of `server`. The reply is sent when this node has
- * applied the change.
- */
+ * applied the change. */
 enum rfs_err date_control_answer(struct wallclocks *clocks,
 				 struct control_server *server,
 				 const DistributedFs__ControlRequest *request);

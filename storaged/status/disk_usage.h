@@ -1,5 +1,4 @@
-/*
- * Reports how full this node's disk is, and how fast it fills.
+/* Reports how full this node's disk is, and how fast it fills.
  *
  * Everything on the disk counts, also the files of other programs. Local copies
  * of data that is in the object store are evicted for new data. So they count
@@ -38,10 +37,8 @@ void disk_usage_free(
 /* Call it once a second. */
 void disk_usage_tick(struct disk_usage *usage);
 
-/*
- * Sets status->disk_space and status->disk_inodes, if they are known. They are
- * valid until the next call.
- */
+/* Sets status->disk_space and status->disk_inodes, if they are known. They are
+ * valid until the next call. */
 void disk_usage_report(struct disk_usage *usage, struct kv *kv,
 		       DistributedFs__StorageStatus *status);
 

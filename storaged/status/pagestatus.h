@@ -1,5 +1,4 @@
-/*
- * Builds a status of this node's raftd and timesyncd from their shared-memory
+/* Builds a status of this node's raftd and timesyncd from their shared-memory
  * pages. storaged sends it to other nodes, which thus get it even when raftd's
  * own links are blocked.
  *
@@ -13,17 +12,14 @@
 #include "storaged/peer/members.h"
 #include "storaged/runtime.h"
 
-/*
- * Returns raftd's status, as far as its shared-memory page shows it. The result
+/* Returns raftd's status, as far as its shared-memory page shows it. The result
  * has from_page set; control.proto says which fields are filled in that case.
  */
 DistributedFs__RaftStatus *pagestatus_raft(const struct runtime *rt,
 					   const struct members *members);
-/*
- * Returns timesyncd's status, as far as the clock page shows it. The result has
+/* Returns timesyncd's status, as far as the clock page shows it. The result has
  * only the node, and the clock qualities and error bounds that programs on this
- * node read.
- */
+ * node read. */
 DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt);
 
 #endif

@@ -23,10 +23,8 @@ enum order_child {
  * child only adds a line to the status. */
 bool order_is_optional(enum order_child child);
 
-/*
- * The shared-memory pages and the socket pair that the supervisor makes for its
- * children.
- */
+/* The shared-memory pages and the socket pair that the supervisor makes for its
+ * children. */
 enum order_thing {
 	ORDER_CLOCK_PAGE,
 	ORDER_CONS_PAGE,
@@ -38,26 +36,20 @@ enum order_thing {
 enum order_role {
 	ORDER_NONE,
 	ORDER_READER,
-	/*
-	 * The child writes the shared page. Each start of this child makes a
+	/* The child writes the shared page. Each start of this child makes a
 	 * new page, because the old page is sealed against new writable
-	 * mappings.
-	 */
+	 * mappings. */
 	ORDER_WRITER,
-	/*
-	 * The child has one end of the socket pair ORDER_LINK. Each start of
-	 * such a child makes a new pair.
-	 */
+	/* The child has one end of the socket pair ORDER_LINK. Each start of
+	 * such a child makes a new pair. */
 	ORDER_END,
 };
 
 enum order_role order_role(enum order_child child, enum order_thing thing);
 
-/*
- * Returns true if each start of `child` needs a new instance of the shared page
+/* Returns true if each start of `child` needs a new instance of the shared page
  * or socket pair `thing`. The new instance then goes to all children that use
- * it.
- */
+ * it. */
 bool order_renews(enum order_child child, enum order_thing thing);
 
 /* Returns the one child to stop now: the last in the order of starting that is
@@ -69,18 +61,14 @@ order_stop_next(const enum supervise_state states[ORDER_CHILDREN]);
 enum order_health {
 	ORDER_ALL_READY,
 	ORDER_COMING_UP, /* some children start, or wait for a restart */
-	/*
-	 * Some children have crashed too often, and are not restarted. The
-	 * others go on serving.
-	 */
+	/* Some children have crashed too often, and are not restarted. The
+	 * others go on serving. */
 	ORDER_DEGRADED,
 	ORDER_STOPPED,
 };
 
-/*
- * Returns the node's health from the states of its children. Optional children
- * are ignored.
- */
+/* Returns the node's health from the states of its children. Optional children
+ * are ignored. */
 enum order_health
 order_health(const enum supervise_state states[ORDER_CHILDREN]);
 

@@ -1,5 +1,4 @@
-/*
- * A clock that counts only the time in which the supervisor was not paused.
+/* A clock that counts only the time in which the supervisor was not paused.
  * Pure.
  *
  * A whole node can be paused: by SIGSTOP, a frozen cgroup, or a paused or
@@ -27,10 +26,8 @@ struct running {
 
 void running_init(struct running *running, int64_t raw_ns);
 
-/*
- * Returns the time at raw_ns, less all pauses of this process. The result
- * starts at the raw_ns of running_init(), and never goes back.
- */
+/* Returns the time at raw_ns, less all pauses of this process. The result
+ * starts at the raw_ns of running_init(), and never goes back. */
 int64_t running_at(struct running *running, int64_t raw_ns);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * The state machine that supervises one child process. It starts the child,
+/* The state machine that supervises one child process. It starts the child,
  * restarts it after a crash with growing delays, gives up after too many
  * crashes, and stops it. Pure.
  *
@@ -24,10 +23,8 @@
 #define SUPERVISE_BUSY_CPU_FACTOR     3
 #define SUPERVISE_BUSY_SILENCE_FACTOR 12
 
-/*
- * A child that fails this many times within SUPERVISE_UNSTABLE_WINDOW_NS is
- * reported as unstable.
- */
+/* A child that fails this many times within SUPERVISE_UNSTABLE_WINDOW_NS is
+ * reported as unstable. */
 #define SUPERVISE_UNSTABLE_FAILURES  3
 #define SUPERVISE_UNSTABLE_WINDOW_NS (900 * NS_PER_SEC)
 
@@ -35,10 +32,8 @@ enum supervise_state {
 	SUPERVISE_DOWN,	    /* not started, or stopped for good */
 	SUPERVISE_STARTING, /* runs, has not said READY=1 */
 	SUPERVISE_READY,
-	/*
-	 * Its heartbeat has stopped; it got SIGABRT for a core dump, and
-	 * SIGKILL follows.
-	 */
+	/* Its heartbeat has stopped; it got SIGABRT for a core dump, and
+	 * SIGKILL follows. */
 	SUPERVISE_ABORTING,
 	SUPERVISE_BACKOFF,  /* died early: waits to be started again */
 	SUPERVISE_HELD,	    /* died too often: waits for an operator */
@@ -59,10 +54,8 @@ enum supervise_event {
 	SUPERVISE_EVENTS
 };
 
-/*
- * The actions that supervise_step() asks of its caller, as bits. If
- * SUPERVISE_DO_SPAWN fails, the caller must report SUPERVISE_EV_EXIT.
- */
+/* The actions that supervise_step() asks of its caller, as bits. If
+ * SUPERVISE_DO_SPAWN fails, the caller must report SUPERVISE_EV_EXIT. */
 enum supervise_effect {
 	SUPERVISE_DO_SPAWN = 1,
 	SUPERVISE_DO_TERM = 2,
@@ -74,17 +67,13 @@ struct supervise_policy {
 	/* A child that dies after being ready for longer than this is restarted
 	 * at once. */
 	int64_t settled_ns;
-	/*
-	 * The delay before a restart after the first early death, that is, a
+	/* The delay before a restart after the first early death, that is, a
 	 * death before settled_ns. The delay doubles with each further early
-	 * death.
-	 */
+	 * death. */
 	int64_t backoff_first_ns;
 	int64_t backoff_max_ns;	  /* the upper limit of that delay */
-	/*
-	 * After this many restarts within restarts_window_ns, the child is not
-	 * restarted until an operator asks (SUPERVISE_HELD).
-	 */
+	/* After this many restarts within restarts_window_ns, the child is not
+	 * restarted until an operator asks (SUPERVISE_HELD). */
 	uint32_t restarts_max;
 	int64_t restarts_window_ns;
 	/* The longest allowed time between heartbeats; 0 if no heartbeats are
@@ -107,10 +96,8 @@ struct supervise {
 	struct prng prng;
 	/* when the next SUPERVISE_EV_TICK is due; INT64_MAX if none is */
 	int64_t deadline_ns;
-	/*
-	 * When the present process reported that it is ready; INT64_MIN before
-	 * that.
-	 */
+	/* When the present process reported that it is ready; INT64_MIN before
+	 * that. */
 	int64_t ready_ns;
 	/* consecutive deaths before the child had been ready for settled_ns */
 	uint32_t early_deaths;
@@ -121,8 +108,7 @@ struct supervise {
 	int64_t beat_ns;       /* time of the latest heartbeat */
 	/* time of the latest heartbeat or supervise_look() */
 	int64_t looked_ns;
-	/*
-	 * The processor time that the child had used when supervise_look() was
+	/* The processor time that the child had used when supervise_look() was
 	 * first called after the child's last heartbeat; -1 before that call.
 	 */
 	int64_t silent_cpu_ns;
@@ -132,10 +118,8 @@ struct supervise {
 	uint32_t failure_count;
 	/* A ring with the times of the latest failures. */
 	int64_t failures_ns[SUPERVISE_RESTARTS_MAX];
-	/*
-	 * The number of failures in the SUPERVISE_UNSTABLE_WINDOW_NS up to the
-	 * latest failure.
-	 */
+	/* The number of failures in the SUPERVISE_UNSTABLE_WINDOW_NS up to the
+	 * latest failure. */
 	uint32_t series_count;
 	int64_t unstable_until_ns;
 };
@@ -144,16 +128,13 @@ struct supervise {
 void supervise_init(struct supervise *child,
 		    const struct supervise_policy *policy, uint64_t seed);
 
-/*
- * Handles one event, and returns the actions to carry out, as bits of enum
+/* Handles one event, and returns the actions to carry out, as bits of enum
  * supervise_effect. It never fails; an event that does not apply in the present
- * state changes nothing.
- */
+ * state changes nothing. */
 unsigned int supervise_step(struct supervise *child, enum supervise_event event,
 			    int64_t mono_ns);
 
-/*
- * Returns true if the child's heartbeat is late. The caller must then call
+/* Returns true if the child's heartbeat is late. The caller must then call
  * supervise_look() every RUNNING_PULSE_NS, and before each SUPERVISE_EV_TICK.
  */
 bool supervise_is_late(const struct supervise *child, int64_t mono_ns);
@@ -169,13 +150,11 @@ void supervise_look(struct supervise *child, bool is_busy, int64_t cpu_ns,
  * SUPERVISE_EV_EXIT. */
 void supervise_note_failure(struct supervise *child, int64_t mono_ns);
 
-/*
- * Returns the number of recent failures if the child is unstable (fails
+/* Returns the number of recent failures if the child is unstable (fails
  * repeatedly), and 0 otherwise. A child is stable again after
  * SUPERVISE_EV_RESUME, or after a quiet period without failures. The quiet
  * period must last as long as the series of failures did, and at least
- * restarts_window_ns.
- */
+ * restarts_window_ns. */
 uint32_t supervise_unstable(const struct supervise *child, int64_t mono_ns);
 
 /* Returns when the next SUPERVISE_EV_TICK is due, or INT64_MAX if none is. */

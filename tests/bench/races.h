@@ -61,11 +61,9 @@ static inline void stay_on(int processor)
 	     "choose a processor");
 }
 
-/*
- * Uses up inode numbers, so that the next file's number lies in a new block of
+/* Uses up inode numbers, so that the next file's number lies in a new block of
  * numbers. A mount gets the right to cache inodes (a lease) for a whole block
- * at once. So recalls of earlier files' leases do not affect the next file.
- */
+ * at once. So recalls of earlier files' leases do not affect the next file. */
 static inline void begin_block(const char *node, int dir)
 {
 	static struct raftfs *fs;
@@ -83,12 +81,10 @@ static inline void begin_block(const char *node, int dir)
 	}
 }
 
-/*
- * Waits until the kernel has cached the attributes of `path`, relative to each
+/* Waits until the kernel has cached the attributes of `path`, relative to each
  * directory in `fds`. It calls stat repeatedly to achieve that. With 100 or
  * more descriptors, it returns when about nine in ten are cached. It exits the
- * program after WARM_MAX_NS.
- */
+ * program after WARM_MAX_NS. */
 static inline void await_lent(const int *fds, int count, const char *path)
 {
 	const int64_t until_ns = clock_raw_ns() + WARM_MAX_NS;

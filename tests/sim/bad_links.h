@@ -17,10 +17,8 @@
 
 #include "tests/sim/world.h"
 
-/*
- * Runs the simulated cluster through one network fault and the recovery from
- * it. The seed chooses the fault.
- */
+/* Runs the simulated cluster through one network fault and the recovery from
+ * it. The seed chooses the fault. */
 void bad_links_run(struct world *world);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Runs the simulator for a set of seeds, each in its own process, and sums up
+/* Runs the simulator for a set of seeds, each in its own process, and sums up
  * the results.
  *
  * A seed that fails is run once more, this time with a record of its events,
@@ -27,10 +26,8 @@ struct batch {
 	bool stop; /* stop at the first seed that fails */
 	/* No seed starts after this wall time; 0 for no limit. */
 	time_t until;
-	/*
-	 * the result of each seed, in memory that is shared with the worker
-	 * processes
-	 */
+	/* the result of each seed, in memory that is shared with the worker
+	 * processes */
 	struct sim_result *results;
 	uint64_t started;
 	/* The process of each seed, in the order of their starts; 0 if it is
@@ -42,11 +39,9 @@ struct batch {
 /* The name of each scenario, indexed by enum sim_scenario. */
 extern const char *const batch_scenario_names[SCENARIO_COUNT];
 
-/*
- * Runs all seeds and prints the summary. Returns true if every seed passed, and
+/* Runs all seeds and prints the summary. Returns true if every seed passed, and
  * every repeated run gave the same digest. A large set of seeds must also have
- * reached every event that coverage.h marks as essential.
- */
+ * reached every event that coverage.h marks as essential. */
 bool batch_run_seeds(struct batch *batch);
 
 #endif

@@ -43,10 +43,8 @@
 
 void checks_init(struct world *world);
 
-/*
- * The simulated node calls these checks, in this order, while it carries out
- * the effects of one step of its Raft core.
- */
+/* The simulated node calls these checks, in this order, while it carries out
+ * the effects of one step of its Raft core. */
 void checks_hard_state(struct world *world, struct node *node, uint64_t term,
 		       uint32_t voted_for);
 void checks_reset(struct world *world, struct node *node,
@@ -64,32 +62,24 @@ void checks_read(struct world *world, struct node *node,
 void checks_log(struct world *world, struct node *node);
 void checks_page(struct world *world, struct node *node);
 
-/*
- * Call it after a simulated crash has removed the unsynced end of the node's
- * log.
- */
+/* Call it after a simulated crash has removed the unsynced end of the node's
+ * log. */
 void checks_crashed(struct world *world, struct node *node);
 
-/*
- * Checks that the time interval which the node's clock publishes contains the
- * true cluster time. Call it only while that clock is marked as usable.
- */
+/* Checks that the time interval which the node's clock publishes contains the
+ * true cluster time. Call it only while that clock is marked as usable. */
 void checks_clock(struct world *world, struct node *node);
 
-/*
- * Call checks_applied() after storaged has applied an entry, with the outcome
+/* Call checks_applied() after storaged has applied an entry, with the outcome
  * of machine_apply(). Call checks_snapshot() after storaged has installed a
- * snapshot.
- */
+ * snapshot. */
 void checks_applied(struct world *world, struct node *node,
 		    const struct fact *fact, enum rfs_err err,
 		    const struct machine_result *result);
 void checks_snapshot(struct world *world, struct node *node);
 
-/*
- * Returns true if all nodes agree on everything. The last phase of a run, after
- * the faults, waits for that.
- */
+/* Returns true if all nodes agree on everything. The last phase of a run, after
+ * the faults, waits for that. */
 bool checks_converged(struct world *world);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * The clients of the Raft scenarios. Each runs one operation at a time, and
+/* The clients of the Raft scenarios. Each runs one operation at a time, and
  * retries it until it has an answer.
  *
  * A client opens a session before its first write. A write whose outcome is
@@ -13,10 +12,8 @@
 
 #include "tests/sim/node.h"
 
-/*
- * The number of ordinary clients. The remaining slots up to NODE_CLIENTS are
- * for clients_probe().
- */
+/* The number of ordinary clients. The remaining slots up to NODE_CLIENTS are
+ * for clients_probe(). */
 #define CLIENTS_COUNT 6
 
 /* Starts the clients; they run until clients_stop(). */
@@ -26,10 +23,8 @@ void clients_stop(struct world *world);
 /* Draws the one-way delay between a client and a node, in ns. */
 int64_t clients_delay(struct world *world);
 
-/*
- * Starts the check that the cluster has recovered from the faults: one write
- * through any node, and one read on every node.
- */
+/* Starts the check that the cluster has recovered from the faults: one write
+ * through any node, and one read on every node. */
 void clients_probe(struct world *world);
 bool clients_probes_done(const struct world *world);
 

@@ -1,7 +1,5 @@
-/*
- * The simulated timesyncd around the real clock core: it sends the time
- * exchanges, runs their timeouts, and publishes the clock.
- */
+/* The simulated timesyncd around the real clock core: it sends the time
+ * exchanges, runs their timeouts, and publishes the clock. */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_HOST_H
 #define RAFTFS_TESTS_SIM_CLOCK_HOST_H
 
@@ -12,17 +10,13 @@ void clock_host_start(struct world *world, struct node *node);
 void clock_host_reload(struct world *world, struct node *node);
 void clock_host_stop(struct node *node);
 
-/*
- * Wakes the machine from a suspend; its raw clock goes on from raw_ns.
+/* Wakes the machine from a suspend; its raw clock goes on from raw_ns.
  * timesyncd notices the suspend up to 20 ms later. Until then, the
- * shared-memory pages keep their old content.
- */
+ * shared-memory pages keep their old content. */
 void clock_host_woken(struct world *world, struct node *node, int64_t raw_ns);
 
-/*
- * Makes the raw clock jump by jump_ns. timesyncd notices that at once. If no
- * timesyncd runs, the readers of its shared-memory page notice it.
- */
+/* Makes the raw clock jump by jump_ns. timesyncd notices that at once. If no
+ * timesyncd runs, the readers of its shared-memory page notice it. */
 void clock_host_disrupt(struct world *world, struct node *node,
 			int64_t jump_ns);
 

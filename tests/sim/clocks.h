@@ -1,5 +1,4 @@
-/*
- * The clocks of one simulated node: an oscillator that no program sees, the raw
+/* The clocks of one simulated node: an oscillator that no program sees, the raw
  * clock on top of it, and a wall clock that may be wrong by seconds.
  *
  * The oscillator's rate error stays within rho, the limit that the product
@@ -30,20 +29,16 @@ struct sim_clock {
 	 * oscillator. */
 	int64_t centre_ppb;
 	int64_t limit_ppb; /* the limit of |rate_ppb - centre_ppb| */
-	/*
-	 * The rate of the kernel's slewed clocks, such as CLOCK_MONOTONIC,
-	 * against the raw clock.
-	 */
+	/* The rate of the kernel's slewed clocks, such as CLOCK_MONOTONIC,
+	 * against the raw clock. */
 	int64_t slew_ppb;
 	int64_t raw_ahead_ns;  /* raw - oscillator */
 	int64_t wall_ahead_ns; /* wall - true */
 	int64_t slept_ns;      /* time in suspend since the boot */
 };
 
-/*
- * Draws the oscillator's rate error (within the assumed limit), its first
- * reading, and the error of the wall clock.
- */
+/* Draws the oscillator's rate error (within the assumed limit), its first
+ * reading, and the error of the wall clock. */
 void clocks_init(struct world *world, struct sim_clock *clock);
 
 int64_t clocks_oscillator(const struct sim_clock *clock, int64_t true_ns);
@@ -56,23 +51,18 @@ int64_t clocks_slewed(const struct sim_clock *clock, int64_t raw_ns);
 /* Returns the raw time that passes during a kernel timer of timeout_ns. */
 int64_t clocks_timer_ns(const struct sim_clock *clock, int64_t timeout_ns);
 
-/*
- * Returns the first true time, not before now_ns, at which the raw clock shows
- * raw_ns or more, if its rate stays as it is.
- */
+/* Returns the first true time, not before now_ns, at which the raw clock shows
+ * raw_ns or more, if its rate stays as it is. */
 int64_t clocks_true_at(const struct sim_clock *clock, int64_t now_ns,
 		       int64_t raw_ns);
 
-/*
- * Changes the oscillator's rate by one step of a random walk, within limit_ppb.
+/* Changes the oscillator's rate by one step of a random walk, within limit_ppb.
  */
 void clocks_wander(struct world *world, struct sim_clock *clock);
 void clocks_set_rate(struct sim_clock *clock, int64_t now_ns, int64_t rate_ppb);
 
-/*
- * Ends a suspend. The raw clock goes on from raw_ns, its reading when the
- * suspend began.
- */
+/* Ends a suspend. The raw clock goes on from raw_ns, its reading when the
+ * suspend began. */
 void clocks_wake(struct world *world, struct sim_clock *clock, int64_t raw_ns);
 
 /* The raw clock starts at a new, arbitrary reading. */

@@ -1,5 +1,4 @@
-/*
- * Counts which situations a simulator run has exercised. A set of seeds that
+/* Counts which situations a simulator run has exercised. A set of seeds that
  * never meets a rule proves nothing about it.
  *
  * Each row of the table below is counted per seed, and main.c sums the counts.
@@ -175,10 +174,8 @@ struct coverage_before {
 
 struct coverage_before coverage_before(const struct node *node);
 
-/*
- * Counts what one step of the node's Raft core has exercised. node->host.view
- * and node->host.effects must still be that step's results.
- */
+/* Counts what one step of the node's Raft core has exercised. node->host.view
+ * and node->host.effects must still be that step's results. */
 void coverage_step(struct world *world, struct node *node,
 		   const struct raft_event *event,
 		   const struct coverage_before *before);

@@ -1,5 +1,4 @@
-/*
- * The simulated disk of one raftd. It has the hard state (term and vote), the
+/* The simulated disk of one raftd. It has the hard state (term and vote), the
  * snapshot header, and a log that is written asynchronously, in order.
  *
  * Queued writes that were not flushed are lost at a crash, except for a random
@@ -27,33 +26,23 @@ struct disk {
 	uint64_t supported_term;
 	struct raft_floor floor;
 	struct raft_snapshot_meta snapshot;
-	/*
-	 * True if the snapshot records the cluster's membership. On a node that
-	 * is joining, the snapshot may lack it.
-	 */
+	/* True if the snapshot records the cluster's membership. On a node that
+	 * is joining, the snapshot may lack it. */
 	bool snapshot_knows;
 	struct factlog log;	 /* the durable log */
-	/*
-	 * The log that raftd would read from the page cache at its next start.
-	 * Used only while raftd is down.
-	 */
+	/* The log that raftd would read from the page cache at its next start.
+	 * Used only while raftd is down. */
 	struct factlog cached;
-	/*
-	 * The machine's boot number when `cached` was made. After a reboot,
-	 * `cached` is void.
-	 */
+	/* The machine's boot number when `cached` was made. After a reboot,
+	 * `cached` is void. */
 	uint64_t cached_boot;
-	/*
-	 * If only_cached is set: the part of the log that a power cut would
-	 * leave.
-	 */
+	/* If only_cached is set: the part of the log that a power cut would
+	 * leave. */
 	struct factlog platter;
 	/* True if part of the log is only in the page cache. */
 	bool only_cached;
-	/*
-	 * While the log is damaged and not repaired: the log as it was before
-	 * the damage.
-	 */
+	/* While the log is damaged and not repaired: the log as it was before
+	 * the damage. */
 	struct factlog acked;
 	/* The index of a bad record that raftd has not noticed yet, or 0. */
 	uint64_t damaged_from;
@@ -74,10 +63,8 @@ void disks_init(struct disk *disk);
 void disks_append(struct disk *disk, const struct fact *fact);
 void disks_truncate(struct disk *disk, uint64_t from);
 
-/*
- * Replaces the log with a snapshot. That is durable at once, and queued writes
- * are dropped.
- */
+/* Replaces the log with a snapshot. That is durable at once, and queued writes
+ * are dropped. */
 void disks_reset(struct disk *disk, const struct raft_snapshot_meta *meta,
 		 const struct fact *base);
 
@@ -92,20 +79,16 @@ bool disks_start_flush(struct world *world, struct disk *disk,
 /* End the running flush: the writes that it covered are durable. */
 void disks_finish_flush(struct disk *disk);
 
-/*
- * Returns the index of the last durable entry that no queued truncation will
- * remove.
- */
+/* Returns the index of the last durable entry that no queued truncation will
+ * remove. */
 uint64_t disks_settled(const struct disk *disk);
 
 /* Returns how long a write of the hard state (term and vote) takes. */
 int64_t disks_hard_state_ns(struct world *world, const struct disk *disk);
 
-/*
- * Simulates the loss of the process or of power. A random prefix of the queued
+/* Simulates the loss of the process or of power. A random prefix of the queued
  * writes reaches the disk. A longer prefix stays in the page cache until the
- * machine reboots.
- */
+ * machine reboots. */
 void disks_crash(struct world *world, uint32_t node, struct disk *disk);
 /* raftd reads its log at a start, and writes again what may be only in the page
  * cache. */

@@ -1,7 +1,5 @@
-/*
- * Passes each event of the simulator to its handler, in the simulated process
- * that it belongs to.
- */
+/* Passes each event of the simulator to its handler, in the simulated process
+ * that it belongs to. */
 #ifndef RAFTFS_TESTS_SIM_EVENTS_H
 #define RAFTFS_TESTS_SIM_EVENTS_H
 

@@ -1,7 +1,5 @@
-/*
- * Injects the simulator's random faults: decides what goes wrong, when, and for
- * how long.
- */
+/* Injects the simulator's random faults: decides what goes wrong, when, and for
+ * how long. */
 #ifndef RAFTFS_TESTS_SIM_FAULTS_H
 #define RAFTFS_TESTS_SIM_FAULTS_H
 
@@ -10,17 +8,13 @@
 /* Chooses the kinds of fault for this seed, and begins to inject them. */
 void faults_init(struct world *world);
 
-/*
- * Injects no random fault for this long, so that a scripted fault has time to
- * take effect.
- */
+/* Injects no random fault for this long, so that a scripted fault has time to
+ * take effect. */
 void faults_rest(struct world *world, int64_t duration_ns);
 bool faults_are_resting(const struct world *world);
 
-/*
- * Ends the fault phase: undoes all faults, and restarts all processes that are
- * down.
- */
+/* Ends the fault phase: undoes all faults, and restarts all processes that are
+ * down. */
 void faults_end(struct world *world);
 
 /* The following functions are called at critical moments, and may crash the
@@ -29,10 +23,8 @@ void faults_after_send(struct world *world, struct node *node,
 		       const struct raft_message *message);
 /* The node has just won an election, and has told nobody yet. */
 void faults_after_win(struct world *world, struct node *node);
-/*
- * The node has put a new membership, or a new lease duration, into its log, and
- * has sent that entry to nobody yet.
- */
+/* The node has put a new membership, or a new lease duration, into its log, and
+ * has sent that entry to nobody yet. */
 void faults_after_change(struct world *world, struct node *node);
 void faults_after_setting(struct world *world, struct node *node);
 void faults_after_commit(struct world *world, struct node *node);

@@ -1,5 +1,4 @@
-/*
- * Makes founders lose their disk, before, while and after the cluster begins. A
+/* Makes founders lose their disk, before, while and after the cluster begins. A
  * founder is one of the nodes with which a cluster first starts.
  *
  * The machine comes back with an empty data directory and its old id, as when a
@@ -28,10 +27,8 @@ bool founders_can_spare_disk(const struct world *world,
 void founders_lose_disk(struct world *world, struct node *node,
 			int64_t after_ns);
 
-/*
- * Checks how the node behaves after the loss of its disk. Call it after a Raft
- * step, once the step's term and vote are durable.
- */
+/* Checks how the node behaves after the loss of its disk. Call it after a Raft
+ * step, once the step's term and vote are durable. */
 void founders_check(struct world *world, struct node *node);
 
 #endif

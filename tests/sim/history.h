@@ -25,31 +25,24 @@ struct history;
 /* One operation under way; the caller keeps it. */
 struct history_op {
 	uint32_t key;
-	/*
-	 * A lower limit for the log position that this operation may write or
+	/* A lower limit for the log position that this operation may write or
 	 * read. It is the greatest position among the operations on this key
-	 * that had finished when this one began, or 0 if there were none.
-	 */
+	 * that had finished when this one began, or 0 if there were none. */
 	uint64_t floor;
 };
 
-/*
- * Makes an empty history for the keys 0 .. key_count - 1. Never returns NULL.
+/* Makes an empty history for the keys 0 .. key_count - 1. Never returns NULL.
  */
 struct history *history_new(uint32_t key_count);
 void history_free(struct history *history);
 
-/*
- * Records that a write took effect at this log position, and left the key in
- * `state`, which is unique and not 0. The positions of one key must rise.
- */
+/* Records that a write took effect at this log position, and left the key in
+ * `state`, which is unique and not 0. The positions of one key must rise. */
 void history_committed(struct history *history, uint32_t key, uint64_t position,
 		       uint64_t state);
 
-/*
- * Records that an operation on this key begins. Calls must come in the order of
- * time.
- */
+/* Records that an operation on this key begins. Calls must come in the order of
+ * time. */
 struct history_op history_op_begin(const struct history *history, uint32_t key);
 
 /* Call these when an operation has ended: a write that left the key in `state`,

@@ -16,18 +16,14 @@
 
 #define NETWORK_PARTITIONS 8
 
-/*
- * One Raft message under way. facts[] points to the shared records of its log
- * entries (facts.h).
- */
+/* One Raft message under way. facts[] points to the shared records of its log
+ * entries (facts.h). */
 struct flight {
 	struct raft_message message;
 	uint32_t from, to; /* node indexes */
 	uint32_t generation;
-	/*
-	 * Which run of the receiving raftd was current when the message was
-	 * sent.
-	 */
+	/* Which run of the receiving raftd was current when the message was
+	 * sent. */
 	uint32_t incarnation;
 	bool doubled;
 	const struct fact *facts[];
@@ -49,10 +45,8 @@ struct packet {
 	uint64_t number;   /* the number of the request */
 	int64_t t1_ns, t2_ns, t3_ns;
 	struct timesync_clock server_clock;
-	/*
-	 * The server's UTC clock; set only if there is an external time
-	 * reference.
-	 */
+	/* The server's UTC clock; set only if there is an external time
+	 * reference. */
 	struct timesync_clock server_utc;
 	uint64_t server_boot;
 };
@@ -69,10 +63,8 @@ struct network {
 	struct stream {
 		uint32_t generation;
 		int64_t last_delivery_ns;
-		/*
-		 * The true time until which a link with a limited rate is busy
-		 * sending earlier entries.
-		 */
+		/* The true time until which a link with a limited rate is busy
+		 * sending earlier entries. */
 		int64_t busy_until_ns;
 		int64_t broken_until_ns;
 		struct event *held; /* stalled messages, in order */
@@ -87,10 +79,8 @@ struct network {
 	bool stalling;
 	/* The true time until which delays and losses are worse than usual. */
 	int64_t rough_until_ns;
-	/*
-	 * The true time until which streams lose, double and reorder messages,
-	 * like datagrams.
-	 */
+	/* The true time until which streams lose, double and reorder messages,
+	 * like datagrams. */
 	int64_t wild_until_ns;
 };
 
@@ -120,10 +110,8 @@ void network_send_packet(struct world *world, enum event_kind kind,
 /* The stream from -> to breaks: what is in flight is lost, or arrives late. */
 void network_reset(struct world *world, uint32_t from, uint32_t to);
 
-/*
- * Cuts the links that are marked in cut[from][to], for duration_ns. Returns
- * false if too many partitions are active.
- */
+/* Cuts the links that are marked in cut[from][to], for duration_ns. Returns
+ * false if too many partitions are active. */
 bool network_cut(struct world *world,
 		 const bool cut[SIM_NODES_MAX][SIM_NODES_MAX],
 		 int64_t duration_ns);

@@ -1,5 +1,4 @@
-/*
- * One simulated node: three processes, two shared-memory pages, a disk and a
+/* One simulated node: three processes, two shared-memory pages, a disk and a
  * clock.
  *
  * The processes are connected as the real daemons are. raftd and timesyncd each
@@ -26,10 +25,8 @@
 #define NODE_RECALLED_MAX  300
 #define NODE_PROPOSALS_MAX 64
 #define NODE_SNAPSHOTS	   2
-/*
- * The number of client slots. Six are for ordinary clients. The others are for
- * the clients that check the cluster's recovery at the end of a run.
- */
+/* The number of client slots. Six are for ordinary clients. The others are for
+ * the clients that check the cluster's recovery at the end of a run. */
 #define NODE_CLIENTS (7 + SIM_NODES_MAX)
 
 struct process {
@@ -61,29 +58,21 @@ struct raft_host {
 	struct raft *raft;
 	struct raft_view view;
 	struct raft_effects effects;
-	/*
-	 * True while the core has computed a step, but its effects (such as
-	 * sends) are not carried out yet.
-	 */
+	/* True while the core has computed a step, but its effects (such as
+	 * sends) are not carried out yet. */
 	bool carrying;
-	/*
-	 * The last entry of the node's log at the time when the core computed
-	 * the present step.
-	 */
+	/* The last entry of the node's log at the time when the core computed
+	 * the present step. */
 	const struct fact *decided_last;
-	/*
-	 * Each node's oscillator reading at the instant when the core computed
+	/* Each node's oscillator reading at the instant when the core computed
 	 * the present step. The readings are saved because clock rates may
-	 * change before the step's effects are carried out.
-	 */
+	 * change before the step's effects are carried out. */
 	int64_t decided_oscillator_ns[SIM_NODES_MAX];
 	int64_t decided_at_ns, decided_raw_ns;
 	/* This node's clock.raw_ahead_ns when the core computed the step. */
 	int64_t decided_raw_ahead_ns;
-	/*
-	 * A pending fault: pause raftd between computing its next step and
-	 * sending the messages.
-	 */
+	/* A pending fault: pause raftd between computing its next step and
+	 * sending the messages. */
 	bool stall;
 	bool hard_in_flight;
 	uint64_t hard_term_before;
@@ -93,15 +82,12 @@ struct raft_host {
 	struct raft_founding hard_founding_before;
 	struct factlog log; /* what the core holds in memory */
 	uint64_t commit_index;
-	/*
-	 * raftd sends entries to storaged even before they are committed.
+	/* raftd sends entries to storaged even before they are committed.
 	 * early_told is the index of the last such entry that raftd has sent
-	 * (view.early_index). early_term is the term at that time.
-	 */
+	 * (view.early_index). early_term is the term at that time. */
 	uint64_t early_told, early_term;
 	int64_t deadline_raw_ns;
-	/*
-	 * The number of the newest timer event. Older timer events are ignored.
+	/* The number of the newest timer event. Older timer events are ignored.
 	 */
 	uint64_t tick_number;
 	/* The true time of that timer event; INT64_MAX if none is posted. */
@@ -116,20 +102,16 @@ struct raft_host {
 	uint32_t gathered_count;
 	struct {
 		uint64_t token;
-		/*
-		 * The log index of the last committed command when the read was
-		 * asked for.
-		 */
+		/* The log index of the last committed command when the read was
+		 * asked for. */
 		uint64_t committed;
 	} reads[64];
 	uint32_t read_next;
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
 	uint64_t won_term; /* the last term in which it led */
-	/*
-	 * The two ends of this leader's lease before the current step. The
+	/* The two ends of this leader's lease before the current step. The
 	 * first is the end that the leader had asked its followers for. The
-	 * second is the end that a quorum had confirmed.
-	 */
+	 * second is the end that a quorum had confirmed. */
 	int64_t renewal_asked_raw_ns, renewal_until_raw_ns;
 	/* The first term in which the node knew a leader; 0 before that. */
 	uint64_t met_term;
@@ -142,16 +124,12 @@ struct raft_host {
 
 struct clock_host {
 	struct layers layers;
-	/*
-	 * The clock core that keeps the cluster's internal time; NULL while
-	 * timesyncd is down.
-	 */
+	/* The clock core that keeps the cluster's internal time; NULL while
+	 * timesyncd is down. */
 	struct timesync *timesync;
 	uint64_t boot; /* changes when the raw clock may have restarted */
-	/*
-	 * Added to the core's count of clock jumps (disruptions), because the
-	 * counter in shared memory outlives the process.
-	 */
+	/* Added to the core's count of clock jumps (disruptions), because the
+	 * counter in shared memory outlives the process. */
 	uint32_t disruptions_base;
 	/* The time in suspend that timesyncd has noticed so far. */
 	int64_t slept_ns;
@@ -168,35 +146,25 @@ struct clock_host {
 	uint64_t told_epoch;
 };
 
-/*
- * `memo` stands for the file in which raftd saves its lower and upper limit for
+/* `memo` stands for the file in which raftd saves its lower and upper limit for
  * the cluster's time. The other fields are what timeline.c records for its
- * checks.
- */
+ * checks. */
 struct time_host {
 	struct raft_memo memo;
 	uint64_t memo_boot;
 	int64_t memo_at_ns;
-	/*
-	 * The newest epoch (one leader's time scale) whose time the node has
-	 * ever known within an error bound.
-	 */
+	/* The newest epoch (one leader's time scale) whose time the node has
+	 * ever known within an error bound. */
 	uint64_t newest_epoch;
-	/*
-	 * An epoch whose time the node knew before its last restart, but no
-	 * longer knows; 0 if there is none.
-	 */
+	/* An epoch whose time the node knew before its last restart, but no
+	 * longer knows; 0 if there is none. */
 	uint64_t lost_epoch;
-	/*
-	 * The identifier of the node's unanswered request for the leader's
-	 * time, or 0.
-	 */
+	/* The identifier of the node's unanswered request for the leader's
+	 * time, or 0. */
 	uint64_t question;
-	/*
-	 * The node asks leaders for their time. `asked` describes the moment at
+	/* The node asks leaders for their time. `asked` describes the moment at
 	 * which it sent `question`. `timed` describes the moment at which it
-	 * sent the last question that a leader has answered.
-	 */
+	 * sent the last question that a leader has answered. */
 	struct time_asked {
 		int64_t at_ns;
 		uint32_t disruptions;
@@ -204,8 +172,7 @@ struct time_host {
 	} asked, timed;
 	uint64_t timed_epoch;
 	int64_t timed_ns; /* how long the answer to `timed` took */
-	/*
-	 * The next three fields describe the votes that this node has received
+	/* The next three fields describe the votes that this node has received
 	 * since a leader answered the question `timed`. Each vote has a lower
 	 * and an upper limit for the cluster's time.
 	 *
@@ -215,10 +182,8 @@ struct time_host {
 	 */
 	int64_t voter_lead_ns;
 	int64_t vote_ns;
-	/*
-	 * True if a voter's clock was clearly fast: even the lower limit in its
-	 * vote was ahead of every leader's true time.
-	 */
+	/* True if a voter's clock was clearly fast: even the lower limit in its
+	 * vote was ahead of every leader's true time. */
 	bool has_fast_voter;
 };
 
@@ -238,17 +203,13 @@ struct host_request {
 	uint64_t index, term;
 };
 
-/*
- * Log entries that storaged has received before they were committed: those with
- * an index above `after`, up to the entry `last`.
- */
+/* Log entries that storaged has received before they were committed: those with
+ * an index above `after`, up to the entry `last`. */
 struct early_set {
 	uint64_t term;
 	uint64_t after;
-	/*
-	 * The newest uncommitted entry that storaged has received; NULL if it
-	 * has received none since it started.
-	 */
+	/* The newest uncommitted entry that storaged has received; NULL if it
+	 * has received none since it started. */
 	const struct fact *last;
 };
 
@@ -264,10 +225,8 @@ struct storage_host {
 };
 
 struct node {
-	/*
-	 * This and shared_clock are the node's shared-memory pages, in the
-	 * product's layout (pages.h).
-	 */
+	/* This and shared_clock are the node's shared-memory pages, in the
+	 * product's layout (pages.h). */
 	struct conspage shared_cons;
 	struct clockpage shared_clock;
 	struct world *world;
@@ -280,36 +239,25 @@ struct node {
 	int64_t suspended_until_ns;
 	/* The value of raft.lease in the node's configuration file. */
 	int64_t lease_file_ns;
-	/*
-	 * True if its raftd acts like a release without lease renewals
-	 * (earlier.h).
-	 */
+	/* True if its raftd acts like a release without lease renewals
+	 * (earlier.h). */
 	bool is_earlier;
-	/*
-	 * The node's previous raftd may have helped to renew a leader's lease.
-	 * This is the true time at which that lease ends.
-	 */
+	/* The node's previous raftd may have helped to renew a leader's lease.
+	 * This is the true time at which that lease ends. */
 	int64_t promised_until_ns;
 	bool clockless;		    /* its timesyncd never starts */
 	struct disk disk;
-	/*
-	 * What raftd knows about the cluster's first start. It counts as stored
-	 * on `disk`.
-	 */
+	/* What raftd knows about the cluster's first start. It counts as stored
+	 * on `disk`. */
 	struct raft_founding founding;
-	/*
-	 * True if the node has lost its disk, and has not been allowed to vote
-	 * again (founders.h).
-	 */
+	/* True if the node has lost its disk, and has not been allowed to vote
+	 * again (founders.h). */
 	bool disk_lost;
-	/*
-	 * True if its log was replaced with an earlier copy (daemon/images.h).
+	/* True if its log was replaced with an earlier copy (daemon/images.h).
 	 */
 	bool was_put_back;
-	/*
-	 * True if the last Raft step said that the node may not vote, because
-	 * it has lost its disk (view.shut_out).
-	 */
+	/* True if the last Raft step said that the node may not vote, because
+	 * it has lost its disk (view.shut_out). */
 	bool told_out;
 	struct disk gone;  /* what the lost disk held */
 	struct consensus_page page;
@@ -331,26 +279,20 @@ struct node *node_add(struct world *world);
 
 int64_t node_raw(const struct world *world, const struct node *node);
 
-/*
- * Starts those of the processes in `procs` that are down. `procs` has the bits
- * 1 << proc.
- */
+/* Starts those of the processes in `procs` that are down. `procs` has the bits
+ * 1 << proc. */
 void node_start(struct world *world, struct node *node, uint32_t procs);
 
 /* Kill processes; they restart by EVENT_PROC_RESTART after after_ns. */
 void node_crash(struct world *world, struct node *node, uint32_t procs,
 		int64_t after_ns);
 
-/*
- * Simulates a power cut: all processes die, shared memory vanishes, and the raw
- * clock starts anew. The node starts again after after_ns.
- */
+/* Simulates a power cut: all processes die, shared memory vanishes, and the raw
+ * clock starts anew. The node starts again after after_ns. */
 void node_reboot(struct world *world, struct node *node, int64_t after_ns);
 
-/*
- * Pauses a process for duration_ns. Afterwards it serves the events that came
- * meanwhile.
- */
+/* Pauses a process for duration_ns. Afterwards it serves the events that came
+ * meanwhile. */
 void node_pause(struct world *world, struct node *node, enum proc proc,
 		int64_t duration_ns);
 /* End a pause now, if there is one. */
@@ -369,16 +311,12 @@ void node_defer(struct process *process, const struct event *event);
 void node_post(struct world *world, uint32_t index, enum proc proc,
 	       int64_t after_ns, struct event event);
 
-/*
- * Tells the node `index` that its link to `peer_index` has broken. The notice
- * may arrive late.
- */
+/* Tells the node `index` that its link to `peer_index` has broken. The notice
+ * may arrive late. */
 void node_peer_lost(struct world *world, uint32_t index, uint32_t peer_index);
 
-/*
- * Returns true if raftd and storaged may use this published clock at raw_ns. An
- * expired clock (void_after_ns) is not usable.
- */
+/* Returns true if raftd and storaged may use this published clock at raw_ns. An
+ * expired clock (void_after_ns) is not usable. */
 bool node_clock_usable(const struct timesync_clock *page, int64_t raw_ns);
 
 /* IPC between processes of one node takes this long. */

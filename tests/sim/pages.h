@@ -1,5 +1,4 @@
-/*
- * The two shared-memory pages of a simulated node, in the product's layout and
+/* The two shared-memory pages of a simulated node, in the product's layout and
  * written by its functions. raftd writes the consensus page, and timesyncd the
  * clock page. storaged reads both to check the leader's lease.
  *
@@ -15,10 +14,8 @@
 /* Empties both pages, as a boot does. */
 void pages_boot(struct node *node);
 
-/*
- * pages_start_raftd() gives a starting raftd a new shared page. pages_revoke()
- * invalidates that page, as the supervisor does after raftd has died.
- */
+/* pages_start_raftd() gives a starting raftd a new shared page. pages_revoke()
+ * invalidates that page, as the supervisor does after raftd has died. */
 void pages_start_raftd(struct node *node);
 void pages_revoke(struct node *node);
 

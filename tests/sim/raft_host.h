@@ -1,7 +1,5 @@
-/*
- * The simulated raftd around the real Raft core. It does what raftd/loop.c
- * does, on a simulated disk and network.
- */
+/* The simulated raftd around the real Raft core. It does what raftd/loop.c
+ * does, on a simulated disk and network. */
 #ifndef RAFTFS_TESTS_SIM_RAFT_HOST_H
 #define RAFTFS_TESTS_SIM_RAFT_HOST_H
 
@@ -14,10 +12,8 @@ void raft_host_start(struct world *world, struct node *node);
  * durable. */
 void raft_host_stop(struct world *world, struct node *node);
 
-/*
- * Continues raftd after a pause. If the core had computed a step before the
- * pause, its effects are carried out first.
- */
+/* Continues raftd after a pause. If the core had computed a step before the
+ * pause, its effects are carried out first. */
 void raft_host_resume(struct world *world, struct node *node);
 
 /* Event handlers, one for each kind of event. */
@@ -33,10 +29,8 @@ void raft_host_read(struct world *world, struct event *event);
 void raft_host_rtt(struct world *world, struct event *event);
 void raft_host_snapshot(struct world *world, struct event *event);
 
-/*
- * Tells the Raft core that storaged has made this snapshot, or with
- * `installed`, has installed it.
- */
+/* Tells the Raft core that storaged has made this snapshot, or with
+ * `installed`, has installed it. */
 void raft_host_note_snapshot(struct world *world, struct node *node,
 			     const struct raft_snapshot_meta *meta,
 			     bool installed);

@@ -1,5 +1,4 @@
-/*
- * Writes the trace: all observable events of a run, which the independent model
+/* Writes the trace: all observable events of a run, which the independent model
  * in tests/sim/replay checks.
  *
  * tests/sim/replay/trace.h describes the lines. The model shares nothing else
@@ -15,10 +14,8 @@
 void record_open(struct world *world);
 void record_close(struct world *world);
 
-/*
- * Writes a trace line about the node with this id, or with 0 about the whole
- * simulation. The line begins with the time.
- */
+/* Writes a trace line about the node with this id, or with 0 about the whole
+ * simulation. The line begins with the time. */
 void record_line(struct world *world, uint32_t node_id, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 #define record(world, node_id, ...)                                            \

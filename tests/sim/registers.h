@@ -28,10 +28,8 @@ enum register_kind {
 /* The data of a write. */
 struct register_write {
 	uint32_t identity; /* a small number for the client's session */
-	/*
-	 * The number of the write, from 1 for each identity. Each identity has
-	 * one write under way at a time.
-	 */
+	/* The number of the write, from 1 for each identity. Each identity has
+	 * one write under way at a time. */
 	uint32_t sequence;
 	uint32_t key;
 	uint32_t appends;
@@ -46,10 +44,8 @@ struct register_op {
 };
 
 struct register_answer {
-	/*
-	 * A number that identifies the last write to the file, or 0 if it was
-	 * never written. For OPEN_SESSION, the session's id.
-	 */
+	/* A number that identifies the last write to the file, or 0 if it was
+	 * never written. For OPEN_SESSION, the session's id. */
 	uint64_t state;
 	uint64_t ino; /* 0 if the answer names no inode */
 };
@@ -68,20 +64,16 @@ uint32_t registers_encode(const struct register_op *op,
 /* Returns false if the command writes no file. */
 bool registers_decode(struct bytes image, struct register_write *write);
 
-/*
- * Returns a number that identifies one state of a file. It combines `index`,
- * the log index of the last write, with the file's size after that write.
- */
+/* Returns a number that identifies one state of a file. It combines `index`,
+ * the log index of the last write, with the file's size after that write. */
 uint64_t registers_state(uint64_t index, uint64_t size_bytes);
 
 /* The answer to a command that succeeded. */
 struct register_answer registers_result(const struct machine_result *result);
 
-/*
- * registers_query() describes which data a read depends on, so that the read
+/* registers_query() describes which data a read depends on, so that the read
  * can be checked against entries that are not applied yet. registers_read()
- * answers the read from kv.
- */
+ * answers the read from kv. */
 struct conflicts_query registers_query(const struct register_op *op);
 struct register_answer registers_read(struct kv *kv,
 				      const struct register_op *op);

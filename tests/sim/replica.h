@@ -15,10 +15,8 @@ struct replica {
 	uint64_t digest; /* a hash of all entries' results, in order */
 };
 
-/*
- * Applies the entry at replica->applied + 1. Returns the result of
- * machine_apply(). After an error the state must not be used.
- */
+/* Applies the entry at replica->applied + 1. Returns the result of
+ * machine_apply(). After an error the state must not be used. */
 RFS_MUST_USE enum rfs_err replica_apply(struct replica *replica,
 					const struct fact *fact,
 					struct machine_result *result,
@@ -34,10 +32,8 @@ uint64_t replica_hash(struct replica *replica);
 /* A checkpoint of the state; the caller frees its data. */
 struct bytes replica_save(struct replica *replica);
 
-/*
- * Replaces the state with a checkpoint. An empty checkpoint gives an empty
- * state.
- */
+/* Replaces the state with a checkpoint. An empty checkpoint gives an empty
+ * state. */
 void replica_load(struct replica *replica, struct bytes checkpoint);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Damages log entries that were durable: by bit rot, and by writes that land in
+/* Damages log entries that were durable: by bit rot, and by writes that land in
  * the wrong place.
  *
  * Nothing notices before raftd reads its log again. The log then ends before
@@ -22,10 +21,8 @@
  * will damage it. */
 bool rot_is_damaged(const struct disk *disk);
 
-/*
- * Damages one durable log entry of the node. Does nothing if it has none, or if
- * more than a minority of the nodes would then be damaged.
- */
+/* Damages one durable log entry of the node. Does nothing if it has none, or if
+ * more than a minority of the nodes would then be damaged. */
 void rot_strike(struct world *world, struct node *node);
 
 /* Make the next flush overwrite a wrong entry, if the cluster can spare the
@@ -33,17 +30,13 @@ void rot_strike(struct world *world, struct node *node);
 void rot_misdirect(struct world *world, struct node *node);
 void rot_flushed(struct world *world, struct node *node);
 
-/*
- * Call it when raftd opens its log. It cuts the log before the bad entry, and
- * records where the log had ended (the floor).
- */
+/* Call it when raftd opens its log. It cuts the log before the bad entry, and
+ * records where the log had ended (the floor). */
 void rot_open(struct world *world, struct node *node);
 
-/*
- * Call it when raftd's hard state has become durable. After damage, the hard
+/* Call it when raftd's hard state has become durable. After damage, the hard
  * state records where the log had ended (the floor). If it has no floor any
- * more, the log counts as repaired.
- */
+ * more, the log counts as repaired. */
 void rot_mended(struct world *world, struct node *node);
 
 #endif

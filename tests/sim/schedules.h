@@ -1,5 +1,4 @@
-/*
- * Scripted sequences of faults, for cases that random faults would take years
+/* Scripted sequences of faults, for cases that random faults would take years
  * to find. A phase of a script ends when its event has happened, or after a
  * time limit. There are two scripts.
  *
@@ -27,10 +26,8 @@
 
 bool schedules_apply(const struct world *world);
 
-/*
- * The first adjusts world->profile, the cluster's parameters, so that the
- * scripted faults can have their effect. The second starts the script.
- */
+/* The first adjusts world->profile, the cluster's parameters, so that the
+ * scripted faults can have their effect. The second starts the script. */
 void schedules_profile(struct world *world);
 void schedules_init(struct world *world);
 

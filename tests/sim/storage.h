@@ -1,8 +1,6 @@
-/*
- * A simplified storaged for the Raft scenarios, around the real file state
+/* A simplified storaged for the Raft scenarios, around the real file state
  * machine and the real lease check. It proposes commands, reads by lease or by
- * read index, and keeps checkpoints.
- */
+ * read index, and keeps checkpoints. */
 #ifndef RAFTFS_TESTS_SIM_STORAGE_H
 #define RAFTFS_TESTS_SIM_STORAGE_H
 

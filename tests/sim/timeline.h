@@ -1,5 +1,4 @@
-/*
- * Checks that cluster time continues across changes of leader (I4, I13, I14).
+/* Checks that cluster time continues across changes of leader (I4, I13, I14).
  * Each leader begins its own time scale, a "timeline", with a new epoch number.
  * The invariants:
  *
@@ -28,33 +27,25 @@
 
 void timeline_init(struct world *world);
 
-/*
- * raftd saves its lower and upper limit for the cluster's time in a file. Call
+/* raftd saves its lower and upper limit for the cluster's time in a file. Call
  * timeline_start() when raftd starts; it gives raftd the saved limits. Call
- * timeline_step() after each Raft step; it updates the file.
- */
+ * timeline_step() after each Raft step; it updates the file. */
 void timeline_start(struct node *node, struct raft_restart *restart);
 void timeline_step(struct world *world, struct node *node);
 
 void timeline_send(struct world *world, struct node *node,
 		   const struct raft_message *message);
-/*
- * Call it before the Raft step that this message causes. A vote may make the
- * node leader, and so begin a new time scale.
- */
+/* Call it before the Raft step that this message causes. A vote may make the
+ * node leader, and so begin a new time scale. */
 void timeline_receive(const struct world *world, struct node *node,
 		      const struct raft_message *message);
 
-/*
- * Call it when the node, as a new leader, has begun its own time scale
+/* Call it when the node, as a new leader, has begun its own time scale
  * (timeline). `cold` is true if this may be a cold start, where no voter knows
- * the previous time.
- */
+ * the previous time. */
 void timeline_open(struct world *world, struct node *node, bool cold);
-/*
- * Checks that `told`, a reading of the node's published clock, does not go
- * back. That clock must be usable.
- */
+/* Checks that `told`, a reading of the node's published clock, does not go
+ * back. That clock must be usable. */
 void timeline_read(struct world *world, struct node *node,
 		   struct interval told);
 /* Tells the checks that a raw clock has jumped ahead by leap_ns. */

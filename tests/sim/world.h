@@ -61,10 +61,8 @@ enum sim_scenario {
 	SCENARIO_CHANGES,    /* nodes come and go, amid crashes and cuts */
 	/* connections that lose, double and reorder messages */
 	SCENARIO_HOSTILE,
-	/*
-	 * One clock's rate error exceeds the assumed limit (rho). The log must
-	 * stay correct.
-	 */
+	/* One clock's rate error exceeds the assumed limit (rho). The log must
+	 * stay correct. */
 	SCENARIO_BEYOND_RHO,
 	/* Scripted faults: figure 8 of the Raft paper (schedules.h). */
 	SCENARIO_FIGURE_8,
@@ -72,12 +70,10 @@ enum sim_scenario {
 	SCENARIO_FORGET,
 	/* The cluster's first nodes start late, lose their disks, and crash. */
 	SCENARIO_FOUNDERS,
-	/*
-	 * Few log entries are written, while clock daemons and nodes restart.
+	/* Few log entries are written, while clock daemons and nodes restart.
 	 */
 	SCENARIO_TIMELINE,
-	/*
-	 * Slow or lossy links, on which a leader must step down (bad_links.h).
+	/* Slow or lossy links, on which a leader must step down (bad_links.h).
 	 */
 	SCENARIO_LINKS,
 	/* Clocks that are up to 10 % off, amid cuts, pauses and crashes. */
@@ -101,10 +97,8 @@ enum sim_scenario {
 	SCENARIO_COUNT
 };
 
-/*
- * The result of one seed. Each seed runs in a process of its own, and passes
- * this to the main process in shared memory.
- */
+/* The result of one seed. Each seed runs in a process of its own, and passes
+ * this to the main process in shared memory. */
 struct sim_result {
 	bool finished;
 	bool violated;
@@ -120,15 +114,11 @@ struct sim_options {
 	enum sim_scenario scenario;
 	const char *skip;    /* names of checks left out, or NULL */
 	const char *record;  /* file for the trace (record.h), or NULL */
-	/*
-	 * True if some objects in the object store get damaged
-	 * (daemon/objectstore.h).
-	 */
+	/* True if some objects in the object store get damaged
+	 * (daemon/objectstore.h). */
 	bool decays_objects;
-	/*
-	 * True if nodes get different roles, such as witness
-	 * (daemon/node_roles.h).
-	 */
+	/* True if nodes get different roles, such as witness
+	 * (daemon/node_roles.h). */
 	bool has_roles;
 	/* True to print the log of the run as it happens. */
 	bool live;
@@ -160,10 +150,8 @@ enum event_kind {
 	EVENT_RAFT_TRANSFER,  /* hand over the leadership; a: peer id */
 	EVENT_RAFT_CONFIGURE, /* a: change, b: node id, c: replaced id */
 	EVENT_RAFT_LEASE,     /* raftd has read its configuration again */
-	/*
-	 * a round trip was measured; a: peer id, b: round trip in ns, c: enum
-	 * raft_rtt_from
-	 */
+	/* a round trip was measured; a: peer id, b: round trip in ns, c: enum
+	 * raft_rtt_from */
 	EVENT_RAFT_RTT,
 	EVENT_RAFT_SNAPSHOT_TAKEN,     /* a: index */
 	EVENT_RAFT_SNAPSHOT_INSTALLED, /* a: index */
@@ -171,17 +159,13 @@ enum event_kind {
 	EVENT_RAFT_RECALLED,
 	EVENT_RAFT_SNAPSHOT_FAILED,    /* a: peer id */
 	EVENT_STORAGE_COMMITTED,       /* a: index */
-	/*
-	 * raftd answers a proposal; a: token, b: index, c: term; b and c are 0
-	 * if the proposal is refused
-	 */
+	/* raftd answers a proposal; a: token, b: index, c: term; b and c are 0
+	 * if the proposal is refused */
 	EVENT_STORAGE_PROPOSED,
 	/* uncommitted entries arrive; payload: struct early_set */
 	EVENT_STORAGE_EARLY,
-	/*
-	 * raftd answers a read; a: token, b: read index or 0, c: the answer's
-	 * limbo_term
-	 */
+	/* raftd answers a read; a: token, b: read index or 0, c: the answer's
+	 * limbo_term */
 	EVENT_STORAGE_READ,
 	EVENT_STORAGE_REQUEST,	/* payload: request of a client */
 	EVENT_STORAGE_SNAPSHOT, /* payload: streamed snapshot body */
@@ -190,10 +174,8 @@ enum event_kind {
 	EVENT_CLOCK_REQUEST, /* payload: packet */
 	EVENT_CLOCK_REPLY,   /* payload: packet */
 	EVENT_CLOCK_TIMEOUT, /* a: peer id, b: request number */
-	/*
-	 * the external NTP server answers; a: the request's departure (T1), b:
-	 * the server's time (T2 and T3)
-	 */
+	/* the external NTP server answers; a: the request's departure (T1), b:
+	 * the server's time (T2 and T3) */
 	EVENT_CLOCK_REFERENCE,
 	EVENT_CLOCK_WANDER,
 	EVENT_CLOCK_LOOK,     /* timesyncd looks for a suspend */
@@ -243,11 +225,9 @@ struct world_profile {
 	/* True if all nodes' clocks are 10 % fast, and all clients' 10 %
 	 * slow. */
 	bool worst_clocks;
-	/*
-	 * lease_ns is the lease duration in the nodes' configuration files.
+	/* lease_ns is the lease duration in the nodes' configuration files.
 	 * lease_longest_ns is the longest duration that any of these files ever
-	 * had.
-	 */
+	 * had. */
 	int64_t lease_ns;
 	int64_t lease_longest_ns;
 	int64_t election_min_ns, election_max_ns, heartbeat_ns;
@@ -273,10 +253,8 @@ struct world {
 	struct prng prng;
 	uint64_t digest;
 	bool faults_on;
-	/*
-	 * True if a clock's rate error exceeds the assumed limit (rho), so that
-	 * stale reads are expected.
-	 */
+	/* True if a clock's rate error exceeds the assumed limit (rho), so that
+	 * stale reads are expected. */
 	bool clock_rule_broken;
 
 	struct event *heap;
@@ -327,16 +305,12 @@ static inline void world_cover(struct world *world, enum coverage what)
 	world->result->coverage[what]++;
 }
 
-/*
- * Mixes a value into world->digest, the hash that proves that a seed replays
- * exactly.
- */
+/* Mixes a value into world->digest, the hash that proves that a seed replays
+ * exactly. */
 void world_digest(struct world *world, uint64_t value);
 
-/*
- * Adds a line to the log of the run. `node` is a node id, or 0 for the
- * simulator itself.
- */
+/* Adds a line to the log of the run. `node` is a node id, or 0 for the
+ * simulator itself. */
 void world_trace_line(struct world *world, uint32_t node, const char *format,
 		      ...) __attribute__((format(printf, 3, 4)));
 #define world_trace(world, node, ...)                                          \

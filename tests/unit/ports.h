@@ -12,10 +12,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/*
- * The range of ports for unit tests. The system tests use lower ports, and the
- * kernel gives higher ones to outgoing connections.
- */
+/* The range of ports for unit tests. The system tests use lower ports, and the
+ * kernel gives higher ones to outgoing connections. */
 #define PORTS_FIRST 27000u
 #define PORTS_LAST  32000u
 

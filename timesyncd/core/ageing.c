@@ -1,8 +1,6 @@
-/*
- * Computes t->rate, the range of rates that the cluster's time may have against
+/* Computes t->rate, the range of rates that the cluster's time may have against
  * our raw clock. The range comes from our own measurement, or from a majority
- * of the time sources.
- */
+ * of the time sources. */
 #include "timesyncd/core/ageing.h"
 
 #include <sys/param.h>
@@ -13,12 +11,10 @@
 
 #define CONFIRMING_ANSWERS 3
 
-/*
- * Returns how far a clock's rate may differ from its measured mean, in ppb.
+/* Returns how far a clock's rate may differ from its measured mean, in ppb.
  * raftd's leases may rely on this clock's error bound, and their safety must
  * not depend on a measurement. For such a clock the result is always rho_ppb,
- * the limit that the option max_rate_ppm sets.
- */
+ * the limit that the option max_rate_ppm sets. */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->config.growth_ppb == 0 ||
@@ -93,12 +89,10 @@ static bool count_ballot(const struct ballot *ballot, struct rate_range *range)
 	return !interval_is_empty(got);
 }
 
-/*
- * Returns the possible rates of cluster time against our raw clock, according
+/* Returns the possible rates of cluster time against our raw clock, according
  * to one node. Two rates are combined: that node's raw clock against ours, and
  * the drift that the node publishes. Both that node and we allow for a change
- * of rate (growth_ppb). Only the larger allowance applies, not their sum.
- */
+ * of rate (growth_ppb). Only the larger allowance applies, not their sum. */
 static struct rate_range rate_by_node(const struct timesync *t,
 				      const struct peer *peer)
 {
@@ -111,12 +105,10 @@ static struct rate_range rate_by_node(const struct timesync *t,
 					  clock->drift_ppb + spare_ppb}));
 }
 
-/*
- * Sets *range to the rates on which most external references (such as NTP
+/* Sets *range to the rates on which most external references (such as NTP
  * servers) agree. Returns false if there is no majority. A reference may be
  * slewing its clock, so its rate may be wrong. Therefore the range is widened
- * to include all rates that are within rho_ppb of our own oscillator.
- */
+ * to include all rates that are within rho_ppb of our own oscillator. */
 static bool ask_references(struct timesync *t, int64_t raw_ns,
 			   struct rate_range *range)
 {
@@ -146,12 +138,10 @@ static bool ask_references(struct timesync *t, int64_t raw_ns,
 	return true;
 }
 
-/*
- * Sets *range to the rates on which most other nodes agree. Returns false if
+/* Sets *range to the rates on which most other nodes agree. Returns false if
  * the result must not be used. Nodes that have no external reference only copy
  * each other's rate. So their result is used only if it lies within our present
- * range, and narrows it.
- */
+ * range, and narrows it. */
 static bool ask_nodes(const struct timesync *t, int64_t raw_ns,
 		      struct rate_range *range)
 {
@@ -187,10 +177,8 @@ void ageing_derive(struct timesync *t, int64_t raw_ns, int leader)
 	t->ageing.derived = range;
 	if (t->utc.relay != 0)
 		t->ageing.stage = AGEING_CONFIRMED;
-	/*
-	 * Drop our own measurement of the rate (the gauge) if it contradicts
-	 * the sources. It may have mistaken an early clock step for a rate.
-	 */
+	/* Drop our own measurement of the rate (the gauge) if it contradicts
+	 * the sources. It may have mistaken an early clock step for a rate. */
 	if (!rate_meets(range, rate_gauge_mean(&t->ageing.gauge)))
 		t->ageing.gauge = (struct rate_gauge){0};
 	choose_range(t);

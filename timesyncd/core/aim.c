@@ -1,8 +1,6 @@
-/*
- * Chooses the time to which the host's system clock is steered (the "aim"). A
+/* Chooses the time to which the host's system clock is steered (the "aim"). A
  * time is given as a "line": an offset from the raw clock, and a drift. The
- * last line of UTC is kept, to continue it when the references are lost.
- */
+ * last line of UTC is kept, to continue it when the references are lost. */
 #include "timesyncd/core/aim.h"
 
 #include <math.h>
@@ -13,41 +11,29 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/*
- * The likely error of the rate that was learnt from UTC. chrony's maxclockerror
- * assumes as much.
- */
+/* The likely error of the rate that was learnt from UTC. chrony's maxclockerror
+ * assumes as much. */
 #define RATE_SIGMA_PPB 1000
-/*
- * Without UTC, a host can follow the cluster's own time. If that time's rate
+/* Without UTC, a host can follow the cluster's own time. If that time's rate
  * differs from the learnt rate of UTC by more than this, the node that defines
- * that time has a bad oscillator.
- */
+ * that time has a bad oscillator. */
 #define FALLBACK_WRONG_PPB 1000000
-/*
- * The rate of UTC against the raw clock is learnt only from measurements that
- * span at least this time.
- */
+/* The rate of UTC against the raw clock is learnt only from measurements that
+ * span at least this time. */
 #define LEARN_NS (10 * NS_PER_SEC)
-/*
- * The root distance (the error) that NTP clients are told while this host has
+/* The root distance (the error) that NTP clients are told while this host has
  * lost UTC and serves another time. Clients accept this distance, but prefer
- * any server that has UTC.
- */
+ * any server that has UTC. */
 #define ORPHAN_DISTANCE_NS NS_PER_SEC
-/*
- * A published error bound for UTC expires after this time unless it is renewed,
- * because a leap second may follow.
- */
+/* A published error bound for UTC expires after this time unless it is renewed,
+ * because a leap second may follow. */
 #define UTC_LIFE_NS (30 * NS_PER_SEC)
 
 static const struct timesync_clock unsynced = {.quality = TIMESYNC_UNSYNCED};
 
-/*
- * Returns true if the core has an interval that certainly contains UTC. After
+/* Returns true if the core has an interval that certainly contains UTC. After
  * the references have made a large step, this returns false until the step is
- * confirmed and the published clock has followed it.
- */
+ * confirmed and the published clock has followed it. */
 static bool has_interval(const struct timesync *t)
 {
 	return t->epoch.number == REFERENCE_EPOCH && t->has_truth &&
@@ -62,12 +48,10 @@ static bool knows_time(const struct timesync *t, int64_t raw_ns)
 	       (t->utc.backed || timesync_has_bound(&t->clock, raw_ns));
 }
 
-/*
- * Returns the estimate of UTC that the host's system clock should follow. The
+/* Returns the estimate of UTC that the host's system clock should follow. The
  * published clock never goes back, so it may lag far behind a step of the
  * references. In that case the result is moved straight into the interval that
- * certainly contains UTC.
- */
+ * certainly contains UTC. */
 static struct timesync_clock line_of_utc(const struct timesync *t)
 {
 	const struct discipline *d = &t->discipline;
@@ -90,11 +74,9 @@ static struct timesync_clock line_of_utc(const struct timesync *t)
 	return line;
 }
 
-/*
- * Updates aim->utc, the clock whose interval contains UTC. On a host that only
+/* Updates aim->utc, the clock whose interval contains UTC. On a host that only
  * follows the nodes, the core stops measuring UTC when those nodes lose it.
- * aim->utc then keeps the last interval, which widens with time.
- */
+ * aim->utc then keeps the last interval, which widens with time. */
 static void bound_utc(struct aim *aim, const struct timesync *t)
 {
 	if (has_interval(t)) {
@@ -118,11 +100,9 @@ static int64_t rate_sigma_ppb(const struct timesync *t)
 	return llround(least_ppb);
 }
 
-/*
- * Saves aim->rate_ppb, whose likely error is sigma_ppb, as the learnt rate of
+/* Saves aim->rate_ppb, whose likely error is sigma_ppb, as the learnt rate of
  * UTC. A noisy rate that does not clearly differ is ignored, so that the first
- * answers after a start do not displace a good rate.
- */
+ * answers after a start do not displace a good rate. */
 static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 {
 	if (!aim->holds)
@@ -138,13 +118,11 @@ static void learn_rate(struct aim *aim, int64_t sigma_ppb)
 	aim->learnt_sigma_ppb = sigma_ppb;
 }
 
-/*
- * Updates aim->dispersion, the saved interval for UTC from which the error for
+/* Updates aim->dispersion, the saved interval for UTC from which the error for
  * NTP clients is computed. The interval is dropped while a source contradicts
  * our error bound (a dispute), because it may be wrong. It is also dropped
  * during the first few answers: they give a rate, but no reliable error for
- * that rate.
- */
+ * that rate. */
 static void age_for_ntp(struct aim *aim, const struct timesync *t)
 {
 	if (aim->utc.quality == TIMESYNC_UNSYNCED || t->dispute.open ||
@@ -171,11 +149,9 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 	learn_rate(aim, rate_sigma_ppb(t));
 	if (aim->has_learnt)
 		aim->rate_ppb = aim->learnt_ppb;
-	/*
-	 * Near a leap second, aim->line applies that second gradually. Do not
+	/* Near a leap second, aim->line applies that second gradually. Do not
 	 * save the line in aim->held during that time, or the saved copy would
-	 * keep a part of the leap second.
-	 */
+	 * keep a part of the leap second. */
 	if (aim->holds &&
 	    leap_phase_at(raw_ns + aim->line.offset_ns) != LEAP_FAR)
 		return;
@@ -184,11 +160,9 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 	aim->held.drift_ppb = (int32_t)aim->rate_ppb;
 }
 
-/*
- * Sets aim->line to the last estimate of UTC (aim->held), while the references
+/* Sets aim->line to the last estimate of UTC (aim->held), while the references
  * are lost. Applies an announced leap second to that estimate, as the kernel
- * does to its clock.
- */
+ * does to its clock. */
 static void hold_over(struct aim *aim, int64_t raw_ns)
 {
 	struct timesync_clock *held = &aim->held;
@@ -321,8 +295,7 @@ bool aim_shift(const struct aim *aim, const struct layers *layers,
 	return true;
 }
 
-/*
- * Returns a clock that NTP clients get in place of UTC. It shows `time`, with a
+/* Returns a clock that NTP clients get in place of UTC. It shows `time`, with a
  * fixed error bound that is not proven.
  *
  * The result is UNSYNCED if `time` is no plausible date. It is also UNSYNCED
@@ -382,20 +355,16 @@ struct timesync_clock aim_served(const struct aim *aim,
 				aim->kind != AIM_NONE ? &aim->line
 						      : &fallback->shown,
 				server->wall_offset_ns);
-	/*
-	 * This host has measured UTC, but follows the cluster's time. If the
+	/* This host has measured UTC, but follows the cluster's time. If the
 	 * two are far apart, the cluster's hosts have refused that UTC. Do not
-	 * serve it to NTP clients then.
-	 */
+	 * serve it to NTP clients then. */
 	if (interval_is_empty(interval_intersect(
 		    timesync_clock_at(&utc, raw_ns),
 		    interval_widen(aim_at(aim, raw_ns), ORPHAN_DISTANCE_NS))))
 		return unsynced;
-	/*
-	 * Report a root delay above zero. That tells NTP clients that this time
+	/* Report a root delay above zero. That tells NTP clients that this time
 	 * is really UTC, and not the substitute that is served when UTC is
-	 * lost.
-	 */
+	 * lost. */
 	utc.part_delay_ns = MAX(utc.part_delay_ns, 1);
 	return stated(aim, utc);
 }

@@ -1,7 +1,5 @@
-/*
- * Chooses the peers to ask for the time: the nearest ones by round trip, and
- * one from each range of longer round trips.
- */
+/* Chooses the peers to ask for the time: the nearest ones by round trip, and
+ * one from each range of longer round trips. */
 #include "timesyncd/core/asking.h"
 
 #include <stdlib.h>
@@ -21,10 +19,8 @@ static int by_distance(const void *a, const void *b)
 	return (x->rtt_ns > y->rtt_ns) - (x->rtt_ns < y->rtt_ns);
 }
 
-/*
- * Shuffles the candidates before they are sorted. Peers of equal distance then
- * come in random order, so that not all nodes ask the same peers.
- */
+/* Shuffles the candidates before they are sorted. Peers of equal distance then
+ * come in random order, so that not all nodes ask the same peers. */
 static void shuffle(struct asking_candidate *candidates, uint32_t count,
 		    struct prng *prng)
 {
@@ -105,8 +101,7 @@ void asking_choose(const struct asking_rules *rules, struct peer *peers,
 				.rtt_ns = distance_ns(&peers[i]),
 			};
 	}
-	/*
-	 * If the limit allows asking all candidates, no random draw is needed.
+	/* If the limit allows asking all candidates, no random draw is needed.
 	 */
 	if (others <= places)
 		for (uint32_t i = 0; i < count; i++)
@@ -126,12 +121,10 @@ static uint32_t silent_nodes(const struct timesync *t)
 	return silent;
 }
 
-/*
- * Returns how many nodes may be asked for the time; normally max_peers. While
+/* Returns how many nodes may be asked for the time; normally max_peers. While
  * some node does not answer, the clock counts as SYNCED only if a majority of
  * all nodes agrees (state.c). The result is then high enough to ask that
- * majority.
- */
+ * majority. */
 static uint32_t places_now(const struct timesync *t)
 {
 	uint32_t others = state_majority(t) - 1;
@@ -141,11 +134,9 @@ static uint32_t places_now(const struct timesync *t)
 	return others > t->config.max_peers ? others : t->config.max_peers;
 }
 
-/*
- * Chooses the peers to ask, if there are more than max_peers. The choice is
+/* Chooses the peers to ask, if there are more than max_peers. The choice is
  * renewed each sync_interval, when the leader changes, and when a node stops
- * answering or answers again.
- */
+ * answering or answers again. */
 static void choose_whom(struct timesync *t, int64_t raw_ns)
 {
 	struct asking_rules rules = {
@@ -164,12 +155,10 @@ static void choose_whom(struct timesync *t, int64_t raw_ns)
 	asking_choose(&rules, t->peers, t->peer_count, &t->prng);
 }
 
-/*
- * Chooses further peers to ask, beyond the limit max_peers. This node always
+/* Chooses further peers to ask, beyond the limit max_peers. This node always
  * asks its "relay", the node from which it gets UTC (utc.h). To find a relay,
  * it asks all nodes. It does so while no reference confirms its UTC, and while
- * it polls the public NTP servers itself.
- */
+ * it polls the public NTP servers itself. */
 static void choose_relays(struct timesync *t)
 {
 	bool seeks =
@@ -179,12 +168,10 @@ static void choose_relays(struct timesync *t)
 		t->peers[i].chosen |= seeks || t->peers[i].id == t->utc.relay;
 }
 
-/*
- * The clock is in HOLDOVER when too few sources agree. Some nodes may have
+/* The clock is in HOLDOVER when too few sources agree. Some nodes may have
  * answered without a usable time for the current leader's epoch, and may have
  * synchronised since. This function asks those nodes again early. The wait
- * doubles with each try, as it does for a node that does not answer.
- */
+ * doubles with each try, as it does for a node that does not answer. */
 static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 {
 	if (t->clock.quality != TIMESYNC_HOLDOVER) {
@@ -218,22 +205,18 @@ void timesync_asked_by(struct timesync *t, uint32_t id, bool unsynced)
 	if (peer == NULL)
 		return;
 	peer->asked_us_ns = t->clock.asof_ns;
-	/*
-	 * The peer has no usable time, and our raw clock defines the cluster's
+	/* The peer has no usable time, and our raw clock defines the cluster's
 	 * time. The cause may be a jump of our own clock. Only an answer from
-	 * the peer can show such a jump, so ask the peer now.
-	 */
+	 * the peer can show such a jump, so ask the peer now. */
 	if (unsynced && t->epoch.meshed && t->epoch.carried)
 		peer->schedule.next_ns =
 			MIN(peer->schedule.next_ns, t->clock.asof_ns);
 }
 
-/*
- * The leader seldom asks the other nodes, but they ask the leader often enough
+/* The leader seldom asks the other nodes, but they ask the leader often enough
  * to keep their error within target_bound. If a node stops asking, the leader
  * asks that node at once. The node may be down, and must then stop counting as
- * one of the min_peers nodes that agree.
- */
+ * one of the min_peers nodes that agree. */
 static void ask_who_stopped_asking(struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; t->epoch.leads && i < t->peer_count; i++) {
@@ -257,12 +240,10 @@ static bool is_server(const struct timesync *t, uint32_t index)
 	       !refclock_is_id(t->peers[index].id);
 }
 
-/*
- * Returns the shortest allowed time between two requests to the peer. For an
+/* Returns the shortest allowed time between two requests to the peer. For an
  * NTP server that has stopped answering, each further timeout makes that time a
  * third longer (RFC 5905, section 13). A local reference clock needs no such
- * back-off, because reading it sends no packet.
- */
+ * back-off, because reading it sends no packet. */
 static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
 {
 	const struct peer *peer = &t->peers[index];
@@ -276,8 +257,7 @@ static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
 	return gap_ns;
 }
 
-/*
- * Returns the raw time at which the next request to the peer is due. For an
+/* Returns the raw time at which the next request to the peer is due. For an
  * external reference, that is at least least_gap_ns() after the last request.
  */
 static int64_t due_ns(const struct timesync *t, uint32_t index)

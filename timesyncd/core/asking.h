@@ -1,5 +1,4 @@
-/*
- * Decides which peers are asked for the time, and when.
+/* Decides which peers are asked for the time, and when.
  *
  * If there are more nodes than max_peers, a node asks the leader, whose raw
  * clock defines the time, and some of the others. It chooses those anew from
@@ -21,49 +20,37 @@
 
 #include "timesyncd/core/state.h"
 
-/*
- * Adds to effects->ask the peers to which a request is due, and records each
- * request as sent in the peer's schedule.
- */
+/* Adds to effects->ask the peers to which a request is due, and records each
+ * request as sent in the peer's schedule. */
 void asking_due(struct timesync *t, int64_t raw_ns,
 		struct timesync_effects *effects);
 
-/*
- * Returns the raw time at which the core must run next: when a request to a
- * peer is due, or when the clock must be published again.
- */
+/* Returns the raw time at which the core must run next: when a request to a
+ * peer is due, or when the clock must be published again. */
 int64_t asking_deadline_ns(const struct timesync *t);
 
 /* -- parts of asking_due(), also for the clock simulator -- */
 
 struct asking_candidate {
 	uint32_t id;
-	/*
-	 * The shortest known round trip to the peer. Among peers with equal
-	 * values, the choice is random.
-	 */
+	/* The shortest known round trip to the peer. Among peers with equal
+	 * values, the choice is random. */
 	int64_t rtt_ns;
 };
 
-/*
- * Chooses up to `places` candidates to ask, writes their ids to chosen[], and
+/* Chooses up to `places` candidates to ask, writes their ids to chosen[], and
  * returns their number. Sorts the candidates by round trip. Each asking node
- * must use its own `prng`, so that nodes choose differently.
- */
+ * must use its own `prng`, so that nodes choose differently. */
 uint32_t asking_draw(struct asking_candidate *candidates, uint32_t count,
 		     uint32_t *chosen, uint32_t places, struct prng *prng);
 
 struct asking_rules {
 	uint32_t places; /* the most nodes to ask; normally max_peers */
-	/*
-	 * The id of the node whose raw clock defines the time, which is always
-	 * asked; 0 if there is no such node to ask.
-	 */
+	/* The id of the node whose raw clock defines the time, which is always
+	 * asked; 0 if there is no such node to ask. */
 	uint32_t leader;
-	/*
-	 * The shortest allowed time between two requests, by peer index. It is
-	 * above 0 only for a reference outside the cluster.
-	 */
+	/* The shortest allowed time between two requests, by peer index. It is
+	 * above 0 only for a reference outside the cluster. */
 	const int64_t *gap_ns;
 };
 

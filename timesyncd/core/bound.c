@@ -1,8 +1,6 @@
-/*
- * Computes a published clock's error bound, the parts of that bound, and its
+/* Computes a published clock's error bound, the parts of that bound, and its
  * expiry. The inputs are the estimate of the time, and an interval that
- * certainly contains the true time.
- */
+ * certainly contains the true time. */
 #include "timesyncd/core/bound.h"
 
 #include <stdlib.h>
@@ -11,11 +9,9 @@
 #include "common/check.h"
 #include "common/units.h"
 
-/*
- * The limit for a clock's |drift_ppb| + growth_ppb. The shared-memory clock
+/* The limit for a clock's |drift_ppb| + growth_ppb. The shared-memory clock
  * page can hold only rates below 50 %. The rest of that range is left for the
- * correction that turns internal time into the time that users see.
- */
+ * correction that turns internal time into the time that users see. */
 #define PACE_MAX_PPB 480000000
 
 struct interval bound_truth_at(const struct bound_witness *witness,
@@ -30,12 +26,10 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	int64_t age_ns = MAX(clock->asof_ns - witness->measured_ns, 0);
 	int64_t left_ns = half_ns;
 
-	/*
-	 * Split the error bound into its causes, for display. Older exchanges
+	/* Split the error bound into its causes, for display. Older exchanges
 	 * may have made the interval narrower than the sum of these parts. So
 	 * the part for drift is assigned first, and the round trip gets at most
-	 * what is left.
-	 */
+	 * what is left. */
 	clock->part_unslewed_ns = clock->bound_ns - half_ns;
 	clock->part_drift_ns =
 		MIN(units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
@@ -44,12 +38,10 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	clock->part_dispersion_ns = left_ns - clock->part_delay_ns;
 }
 
-/*
- * Limits an inset to 32 bits. The error bound is symmetric, but the proven
+/* Limits an inset to 32 bits. The error bound is symmetric, but the proven
  * interval is not. An inset is the distance by which one end of the interval
  * lies inside the bound. A smaller inset only widens the interval, so cutting
- * it is safe.
- */
+ * it is safe. */
 static uint32_t inset(int64_t spare)
 {
 	return (uint32_t)MIN(spare, UINT32_MAX);
@@ -132,11 +124,9 @@ struct interval timesync_clock_ends_at(const struct timesync_clock *clock,
 
 	if (interval_is_empty(at))
 		return at;
-	/*
-	 * Move each end inwards by its inset: the amount by which the proven
+	/* Move each end inwards by its inset: the amount by which the proven
 	 * interval is narrower than the symmetric bound on that side. Rounding
-	 * towards zero is safe, because it leaves each end further out.
-	 */
+	 * towards zero is safe, because it leaves each end further out. */
 	at.low_ns += clock->low_inset_ns +
 		     units_scale_ppb(age_ns, clock->low_inset_ppb);
 	at.high_ns -= clock->high_inset_ns +

@@ -1,5 +1,4 @@
-/*
- * Computes the "bound": how wrong a published clock can be, now and as time
+/* Computes the "bound": how wrong a published clock can be, now and as time
  * passes.
  *
  * The true offset (cluster time minus our raw clock) lies in a proven interval,
@@ -21,17 +20,13 @@
 
 /* An error bound above this is useless, so the clock then becomes UNSYNCED. */
 #define BOUND_USABLE_NS NS_PER_SEC
-/*
- * Distant time sources state a large error of their own. A clock's error bound
- * may exceed BOUND_USABLE_NS by that error, but by no more than this.
- */
+/* Distant time sources state a large error of their own. A clock's error bound
+ * may exceed BOUND_USABLE_NS by that error, but by no more than this. */
 #define BOUND_FAR_MAX_NS (3 * NS_PER_SEC)
 #define BOUND_MAX_NS (BOUND_USABLE_NS + BOUND_FAR_MAX_NS)
 
-/*
- * An interval that certainly contains the true clock offset, and the reasons
- * for its width.
- */
+/* An interval that certainly contains the true clock offset, and the reasons
+ * for its width. */
 struct bound_witness {
 	int64_t at_ns;		/* Our raw time at which `truth` holds. */
 	struct interval truth;	/* Contains cluster time minus our raw clock. */
@@ -42,26 +37,20 @@ struct bound_witness {
 	int64_t measured_ns;	/* Our raw time of that exchange. */
 };
 
-/*
- * Returns the interval witness->truth as it stands at the later raw time
- * raw_ns: moved and widened by the range of possible rates `rate`.
- */
+/* Returns the interval witness->truth as it stands at the later raw time
+ * raw_ns: moved and widened by the range of possible rates `rate`. */
 struct interval bound_truth_at(const struct bound_witness *witness,
 			       int64_t raw_ns, struct rate_range rate);
 
-/*
- * Computes the error fields of a clock whose asof_ns, offset_ns and drift_ppb
+/* Computes the error fields of a clock whose asof_ns, offset_ns and drift_ppb
  * are set. These are bound_ns, growth_ppb, the four part_* fields, which add up
  * to bound_ns, and the *_inset_* fields, which give the exact ends of the
- * proven interval.
- */
+ * proven interval. */
 void bound_fill(struct timesync_clock *clock,
 		const struct bound_witness *witness, struct rate_range rate);
 
-/*
- * Returns the raw time at which the clock's growing error bound becomes too
- * large to use, that is, passes BOUND_USABLE_NS + clock->far_ns.
- */
+/* Returns the raw time at which the clock's growing error bound becomes too
+ * large to use, that is, passes BOUND_USABLE_NS + clock->far_ns. */
 int64_t bound_useless_at_ns(const struct timesync_clock *clock);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Chooses the "carrier" among standalone nodes, which run without Raft. The
+/* Chooses the "carrier" among standalone nodes, which run without Raft. The
  * carrier is the node whose raw clock defines the common time. The choice rests
- * on a count of which nodes a majority hears.
- */
+ * on a count of which nodes a majority hears. */
 #include "timesyncd/core/carrier.h"
 
 #include <inttypes.h>
@@ -11,44 +9,32 @@
 #include "common/check.h"
 
 #define RANKS 16u
-/*
- * The highest valid round. Each new time leader begins an epoch with the number
+/* The highest valid round. Each new time leader begins an epoch with the number
  * round * RANKS + rank + 1, where rank is the leader's index among the nodes.
  * The round is roughly Unix time in quarters of a second. Unix seconds need
- * only 31 bits, so no honest node reaches this limit.
- */
+ * only 31 bits, so no honest node reaches this limit. */
 #define ROUND_MAX (UINT64_C(1) << 56)
-/*
- * The least time between two epochs that one node begins. Each epoch has a
+/* The least time between two epochs that one node begins. Each epoch has a
  * round number, which is higher than the previous one and at least the wall
  * clock's time divided by ROUND_NS. Without this pause, round numbers could run
- * ahead of the wall clock.
- */
+ * ahead of the wall clock. */
 #define ROUND_NS (CARRIER_SETTLE_NS / 2)
-/*
- * While no node's raw clock defines the time, all nodes are polled at a short
+/* While no node's raw clock defines the time, all nodes are polled at a short
  * interval. HURRY_LOST_NS applies after that node was lost, and HURRY_START_NS
- * before the first one is chosen.
- */
+ * before the first one is chosen. */
 #define HURRY_LOST_NS  (2 * NS_PER_SEC)
 #define HURRY_START_NS (300 * NS_PER_MS)
-/*
- * A clock that is 200 ppm off needs this time to drift from UTC by
- * CARRIER_ASTRAY_NS.
- */
+/* A clock that is 200 ppm off needs this time to drift from UTC by
+ * CARRIER_ASTRAY_NS. */
 #define ASTRAY_LEAST_NS (500 * NS_PER_SEC)
 
 _Static_assert(CARRIER_NODES_MAX < RANKS, "a rank fits an epoch number");
 
-/*
- * How suitable a node is as the carrier, whose raw clock defines the time; from
- * worst to best.
- */
+/* How suitable a node is as the carrier, whose raw clock defines the time; from
+ * worst to best. */
 enum level {
-	/*
-	 * The node's raw clock has jumped, and the node has not synchronised
-	 * since.
-	 */
+	/* The node's raw clock has jumped, and the node has not synchronised
+	 * since. */
 	LEVEL_BROKEN,
 	LEVEL_LOST,	/* The node has no usable time. */
 	LEVEL_ON_TIMELINE,
@@ -91,11 +77,9 @@ static uint32_t rank_of_id(const struct carrier *c, uint32_t id)
 	return rank;
 }
 
-/*
- * Returns the index in c->ids of the node that began this epoch, which the
+/* Returns the index in c->ids of the node that began this epoch, which the
  * epoch's number encodes. Returns c->count or more if the number is no valid
- * epoch.
- */
+ * epoch. */
 static uint32_t rank_of_epoch(const struct carrier *c, uint64_t epoch)
 {
 	uint32_t low = (uint32_t)(epoch % RANKS);
@@ -103,10 +87,8 @@ static uint32_t rank_of_epoch(const struct carrier *c, uint64_t epoch)
 	return low == 0 || epoch / RANKS > ROUND_MAX ? c->count : low - 1;
 }
 
-/*
- * Returns the id of the node whose raw clock defines the time in `epoch`; 0 if
- * the number is no valid epoch.
- */
+/* Returns the id of the node whose raw clock defines the time in `epoch`; 0 if
+ * the number is no valid epoch. */
 static uint32_t carrier_of(const struct carrier *c, uint64_t epoch)
 {
 	uint32_t rank = rank_of_epoch(c, epoch);
@@ -183,11 +165,9 @@ static void look_who_answers(struct carrier *c,
 	}
 }
 
-/*
- * Saves our last usable clock in c->last. If this node must take over, that
+/* Saves our last usable clock in c->last. If this node must take over, that
  * clock tells from which value the time continues, even after the clock has
- * expired. It is dropped when our raw clock jumps.
- */
+ * expired. It is dropped when our raw clock jumps. */
 static void remember(struct carrier *c, int64_t raw_ns,
 		     const struct timesync_clock *clock)
 {
@@ -232,11 +212,9 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 					  is_usable(own->quality) ?
 				  TIMESYNC_UNSYNCED :
 				  own->quality;
-	/*
-	 * We get no answers from the node `rank`, so its state is unknown. If
+	/* We get no answers from the node `rank`, so its state is unknown. If
 	 * it is the present time leader, assume that it is synchronised.
-	 * Otherwise another node would replace it as the leader.
-	 */
+	 * Otherwise another node would replace it as the leader. */
 	else if (!report->heard)
 		return rank == rank_of_epoch(c, c->epoch) ? LEVEL_ON_TIMELINE :
 							    LEVEL_LOST;
@@ -245,10 +223,8 @@ static enum level level_of(const struct carrier *c, uint32_t rank,
 	return is_usable(quality) ? LEVEL_ON_TIMELINE : LEVEL_LOST;
 }
 
-/*
- * Returns the index in c->ids of the node whose raw clock should define the
- * time. Returns c->count if no node is heard by a majority.
- */
+/* Returns the index in c->ids of the node whose raw clock should define the
+ * time. Returns c->count if no node is heard by a majority. */
 static uint32_t find_candidate(const struct carrier *c, int64_t raw_ns,
 			       const struct timesync_clock *own)
 {
@@ -284,12 +260,10 @@ bool carrier_has_majority(const struct carrier *c)
 	return c->leads || carrier_works(c);
 }
 
-/*
- * Returns the epoch (the numbered time scale) that this node should follow. An
+/* Returns the epoch (the numbered time scale) that this node should follow. An
  * epoch qualifies if a majority follows it, or if the preferred leader has
  * begun it. `candidate` is that leader's index in c->ids. The highest such
- * epoch wins; the result is never below c->epoch.
- */
+ * epoch wins; the result is never below c->epoch. */
 static uint64_t epoch_to_follow(const struct carrier *c, uint32_t candidate)
 {
 	uint64_t best = c->epoch;
@@ -334,18 +308,14 @@ static bool tell(const struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/*
- * Returns the highest value that the true time can have at raw_ns, according to
- * `clock`: its estimate plus its error bound.
- */
+/* Returns the highest value that the true time can have at raw_ns, according to
+ * `clock`: its estimate plus its error bound. */
 static int64_t upper_ns(const struct timesync_clock *clock, int64_t raw_ns)
 {
 	int64_t age_ns = raw_ns - clock->asof_ns;
 	int64_t pace_ppb = (int64_t)clock->drift_ppb + clock->growth_ppb;
-	/*
-	 * The clock of the node that defines the time is exact, so it needs no
-	 * allowance for rounding.
-	 */
+	/* The clock of the node that defines the time is exact, so it needs no
+	 * allowance for rounding. */
 	int64_t rounding_ns = clock->bound_ns == 0 && pace_ppb == 0 ? 0 : 3;
 
 	return raw_ns + clock->offset_ns + clock->bound_ns +
@@ -390,11 +360,9 @@ static int64_t carried_ns(const struct carrier *c, int64_t raw_ns)
 	return c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns);
 }
 
-/*
- * Makes the time jump if the hosts' wall clocks, or an administrator, give
+/* Makes the time jump if the hosts' wall clocks, or an administrator, give
  * another date. No error bound covers such a jump, so it begins a new epoch.
- * Returns true, with *event set, if the time has jumped.
- */
+ * Returns true, with *event set, if the time has jumped. */
 static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 		      struct timesync_event *event)
 {
@@ -416,13 +384,11 @@ static bool move_date(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	return tell(c, raw_ns, event);
 }
 
-/*
- * The nodes' common time is reset to UTC when it lies too far outside UTC's
+/* The nodes' common time is reset to UTC when it lies too far outside UTC's
  * error bound. This function returns the allowed distance. age_ns is the age of
  * the current epoch; each reset begins a new epoch. In a young epoch, the
  * allowed distance also includes the drift during age_ns. So a bad oscillator
- * does not cause a reset every few seconds.
- */
+ * does not cause a reset every few seconds. */
 static int64_t astray_ns(const struct timesync_clock *utc, int64_t age_ns)
 {
 	int64_t drift_ppb = llabs(utc->drift_ppb);
@@ -471,11 +437,9 @@ static bool follow(struct carrier *c, int64_t raw_ns, uint64_t epoch,
 	return tell(c, raw_ns, event);
 }
 
-/*
- * Returns how long this node waits before it takes over as the time leader. At
+/* Returns how long this node waits before it takes over as the time leader. At
  * the first start, some nodes may not have answered or voted yet. The wait is
- * then long enough to ask every node three times.
- */
+ * then long enough to ask every node three times. */
 static int64_t settle_ns(const struct carrier *c)
 {
 	for (uint32_t i = 0; c->epoch == 0 && i < c->rank; i++)
@@ -486,15 +450,12 @@ static int64_t settle_ns(const struct carrier *c)
 	return CARRIER_SETTLE_NS;
 }
 
-/*
- * Called while this node is the best choice to define the time. Returns true
+/* Called while this node is the best choice to define the time. Returns true
  * once that has been so for long enough to take over. `sound` is false if our
- * raw clock has jumped.
- */
+ * raw clock has jumped. */
 static bool is_settled(struct carrier *c, int64_t raw_ns, bool sound)
 {
-	/*
-	 * This node takes over only after the long wait CARRIER_RETURN_NS in
+	/* This node takes over only after the long wait CARRIER_RETURN_NS in
 	 * two cases:
 	 *
 	 * - It would displace a working leader.
@@ -522,12 +483,10 @@ static uint32_t heard_count(const struct carrier *c)
 	return count;
 }
 
-/*
- * While there is no working time leader, this function makes the core ask all
+/* While there is no working time leader, this function makes the core ask all
  * nodes again at short intervals. That is needed because their old answers may
  * still show the lost leader as working. Returns true, and sets *event, if such
- * a round of requests is due.
- */
+ * a round of requests is due. */
 static bool hurry(struct carrier *c, int64_t raw_ns,
 		  struct timesync_event *event)
 {
@@ -546,10 +505,8 @@ static bool hurry(struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/*
- * Returns true, with an event that makes the core ask all nodes, if our vote on
- * the date has changed. Votes are sent only inside requests.
- */
+/* Returns true, with an event that makes the core ask all nodes, if our vote on
+ * the date has changed. Votes are sent only inside requests. */
 static bool spread_news(struct carrier *c, int64_t raw_ns,
 			struct timesync_event *event)
 {
@@ -561,10 +518,8 @@ static bool spread_news(struct carrier *c, int64_t raw_ns,
 	return true;
 }
 
-/*
- * Decides whether the clock core must poll all nodes. Returns true, and sets
- * *event, if that decision has changed.
- */
+/* Decides whether the clock core must poll all nodes. Returns true, and sets
+ * *event, if that decision has changed. */
 static bool choose_whom(struct carrier *c, int64_t raw_ns,
 			struct timesync_event *event)
 {
@@ -596,8 +551,7 @@ bool carrier_step(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	if (epoch != c->epoch)
 		return follow(c, raw_ns, epoch, event);
 
-	/*
-	 * This node continues to define the time in its epoch while a majority
+	/* This node continues to define the time in its epoch while a majority
 	 * hears it, its raw clock has not jumped, and no higher epoch is known.
 	 */
 	carries = c->epoch != 0 && rank_of_epoch(c, c->epoch) == c->rank;

@@ -1,5 +1,4 @@
-/*
- * Chooses the "carrier" among standalone nodes (a mesh), where there is no Raft
+/* Chooses the "carrier" among standalone nodes (a mesh), where there is no Raft
  * leader. The carrier is the node whose raw clock defines the common time, the
  * "timeline". Each carrier's part of the timeline is a numbered "epoch". The
  * rule is:
@@ -79,44 +78,32 @@ struct carrier {
 	/* indexed like `ids` */
 	struct carrier_report reports[CARRIER_NODES_MAX];
 
-	/*
-	 * The epoch (the numbered time scale) that this node follows or
-	 * defines; 0 if there is none.
-	 */
+	/* The epoch (the numbered time scale) that this node follows or
+	 * defines; 0 if there is none. */
 	uint64_t epoch;
 	uint64_t highest; /* The highest epoch that this node has heard of. */
 	bool leads;
-	/*
-	 * If this node's raw clock defines the time: the raw time at which its
-	 * epoch began, and the epoch's time at that instant.
-	 */
+	/* If this node's raw clock defines the time: the raw time at which its
+	 * epoch began, and the epoch's time at that instant. */
 	int64_t anchor_raw_ns, anchor_ts_ns;
 
-	/*
-	 * True if `last` is our last usable clock, and our raw clock has not
-	 * jumped since.
-	 */
+	/* True if `last` is our last usable clock, and our raw clock has not
+	 * jumped since. */
 	bool remembers;
 	struct timesync_clock last;
 	uint32_t disruptions;
 
-	/*
-	 * True if this node waits to take over as the node whose raw clock
+	/* True if this node waits to take over as the node whose raw clock
 	 * defines the time. It has been the best candidate since the raw time
-	 * since_ns.
-	 */
+	 * since_ns. */
 	bool hopeful;
-	/*
-	 * True if this node would take over from a node that still works. It
-	 * then waits longer before it takes over.
-	 */
+	/* True if this node would take over from a node that still works. It
+	 * then waits longer before it takes over. */
 	bool returning;
 	int64_t since_ns;
 	int64_t hurried_ns;
-	/*
-	 * True if the clock core was last told to ask all nodes, whatever
-	 * max_peers says (TIMESYNC_EV_ASK_ALL).
-	 */
+	/* True if the clock core was last told to ask all nodes, whatever
+	 * max_peers says (TIMESYNC_EV_ASK_ALL). */
 	bool asks_all;
 	struct meshdate date;
 	struct story story;
@@ -126,22 +113,17 @@ struct carrier {
 void carrier_init(struct carrier *carrier, uint32_t self, const uint32_t *ids,
 		  uint32_t count, int64_t raw_ns, struct story story);
 
-/*
- * Restores the highest epoch number that this node had used or followed before
+/* Restores the highest epoch number that this node had used or followed before
  * it restarted, so that new epochs get higher numbers. Call it before the first
- * carrier_step().
- */
+ * carrier_step(). */
 void carrier_recall(struct carrier *carrier, uint64_t highest);
 
-/*
- * Records an answer of node `id`: its clock, and the bit mask of the nodes that
- * it hears (its carrier_hears()).
- */
+/* Records an answer of node `id`: its clock, and the bit mask of the nodes that
+ * it hears (its carrier_hears()). */
 void carrier_heard(struct carrier *carrier, uint32_t id,
 		   const struct timesync_clock *clock, uint32_t hears);
 
-/*
- * Standalone nodes agree on the time of day by a vote among their wall clocks
+/* Standalone nodes agree on the time of day by a vote among their wall clocks
  * (meshdate.h). This function updates and returns this host's vote. Call it
  * before carrier_step(), and for each request that is sent. A node that never
  * calls it uses only its own wall clock when it has to start the common time.
@@ -151,11 +133,9 @@ const struct meshdate_ballot *carrier_vote(struct carrier *carrier,
 					   const struct timesync_clock *clock,
 					   int64_t raw_ns);
 
-/*
- * Call it when a request of node `id` has arrived at raw_ns. `ballot` is that
+/* Call it when a request of node `id` has arrived at raw_ns. `ballot` is that
  * node's vote on the time of day, which its wall clock gives (meshdate.h). The
- * function records the vote. `ballot` may be NULL.
- */
+ * function records the vote. `ballot` may be NULL. */
 void carrier_asked(struct carrier *carrier, uint32_t id,
 		   const struct meshdate_ballot *ballot, int64_t raw_ns);
 
@@ -163,30 +143,24 @@ void carrier_asked(struct carrier *carrier, uint32_t id,
  * with the i-th lowest id. Every answer must carry this value. */
 uint32_t carrier_hears(const struct carrier *carrier);
 
-/*
- * Returns true if some node's raw clock defines the common time, and a majority
- * hears that node.
- */
+/* Returns true if some node's raw clock defines the common time, and a majority
+ * hears that node. */
 bool carrier_has_majority(const struct carrier *carrier);
 
-/*
- * Decides which node defines the common time. Call it after every step of the
+/* Decides which node defines the common time. Call it after every step of the
  * clock core, and a few times a second. `views` comes from timesync_peers(). If
  * it returns true, pass *event (whose raw_ns is set) to the core, and then call
- * it again.
- */
+ * it again. */
 bool carrier_step(struct carrier *carrier, int64_t raw_ns, int64_t wall_ns,
 		  const struct timesync_clock *clock,
 		  const struct timesync_peer_view *views, uint32_t view_count,
 		  struct timesync_event *event);
 
-/*
- * Keeps the standalone nodes' common time near UTC; nothing else does that. It
+/* Keeps the standalone nodes' common time near UTC; nothing else does that. It
  * acts only on the node whose raw clock defines that time. If the time is
  * CARRIER_ASTRAY_NS outside UTC's error bound, the node resets it to UTC in a
  * new epoch. Users read UTC meanwhile, so they see no jump. `utc` may be NULL.
- * If this returns true, pass *event to the clock core.
- */
+ * If this returns true, pass *event to the clock core. */
 bool carrier_follow_utc(struct carrier *carrier, int64_t raw_ns,
 			int64_t wall_ns, const struct timesync_clock *utc,
 			struct timesync_event *event);

@@ -1,9 +1,7 @@
-/*
- * Estimates a peer's clock offset and drift. Each exchange gives an upper and a
+/* Estimates a peer's clock offset and drift. Each exchange gives an upper and a
  * lower limit for the offset (two "points"). Two parallel lines, the "walls",
  * are fitted to the tightest limits, and the estimate runs between them. The
- * fit also learns how long old points stay useful. See corridor.h.
- */
+ * fit also learns how long old points stay useful. See corridor.h. */
 #include "timesyncd/core/corridor.h"
 
 #include <math.h>
@@ -12,79 +10,58 @@
 #include "timesyncd/core/rate.h"
 #include "timesyncd/core/sigma.h"
 
-/*
- * The least mean queueing delay that is assumed. Kernel timestamps have this
- * much noise on any network.
- */
+/* The least mean queueing delay that is assumed. Kernel timestamps have this
+ * much noise on any network. */
 #define QUEUE_LEAST_NS 200.0
-/*
- * The first guess of the mean queueing delay, as a fraction of the round trip.
+/* The first guess of the mean queueing delay, as a fraction of the round trip.
  */
 #define QUEUE_OF_DELAY	  0.05
 #define QUEUE_FIRST_NS	  2000.0
 #define QUEUE_GUESS_TRIPS 3.0
-/*
- * The "wander" is the random walk of a crystal's rate, per square root of a
- * second. These are its first guess and its limits.
- */
+/* The "wander" is the random walk of a crystal's rate, per square root of a
+ * second. These are its first guess and its limits. */
 #define WANDER_FIRST_PPB 1.5
 #define WANDER_LEAST_PPB 0.5
 #define WANDER_MOST_PPB	 1000.0
 #define WANDER_UP	 1.5
 #define WANDER_DOWN	 0.985
-/*
- * The clock's rate wanders, so the fit trusts an old measurement less. It
+/* The clock's rate wanders, so the fit trusts an old measurement less. It
  * allows for an error of this many sigmas of the wander since that measurement.
  * One sigma is not enough, because a single extreme measurement decides where a
- * fitted line lies.
- */
+ * fitted line lies. */
 #define LOOSE_SIGMAS 2.5
-/*
- * Limits for how far a new exchange may miss the prediction. Beyond
+/* Limits for how far a new exchange may miss the prediction. Beyond
  * STRANGE_SIGMAS, the assumed wander of the rate is raised. Beyond
- * IMPOSSIBLE_SIGMAS, all earlier measurements are dropped.
- */
+ * IMPOSSIBLE_SIGMAS, all earlier measurements are dropped. */
 #define STRANGE_SIGMAS	  3.0
 #define IMPOSSIBLE_SIGMAS 8.0
 #define IMPOSSIBLE_QUEUES 2.0
 #define FEW_POINTS	  8.0
-/*
- * After all measurements were dropped, the new drift is assumed to be within
- * about this much of the old one.
- */
+/* After all measurements were dropped, the new drift is assumed to be within
+ * about this much of the old one. */
 #define STEP_SPREAD_PPB 50000.0
-/*
- * The fit has one line for each packet direction. The two lines should be at
+/* The fit has one line for each packet direction. The two lines should be at
  * least the shortest round trip apart. If they are closer, the fit's cost rises
- * by NARROW_COST times the shortfall, measured in mean queueing delays.
- */
+ * by NARROW_COST times the shortfall, measured in mean queueing delays. */
 #define NARROW_COST   20.0
 #define NARROW_QUEUES 0.4
-/*
- * The likely error of the estimated round trip without queueing. That estimate
+/* The likely error of the estimated round trip without queueing. That estimate
  * is based on the shortest of CORRIDOR_TRIPS round trips. The unit is the mean
- * queueing delay.
- */
+ * queueing delay. */
 #define TRIP_SIGMA_QUEUES 0.1
 /* The shortest round trip is trusted only after this many round trips. */
 #define TRIPS_ENOUGH	  16
-/*
- * A drift estimate counts as known if its sigma is at most DRIFT_KNOWN_PPB. The
+/* A drift estimate counts as known if its sigma is at most DRIFT_KNOWN_PPB. The
  * next fit then takes it as its Bayesian prior. The prior's spread is
- * PRIOR_SIGMAS times that sigma, and at least DRIFT_KNOWN_PPB.
- */
+ * PRIOR_SIGMAS times that sigma, and at least DRIFT_KNOWN_PPB. */
 #define DRIFT_KNOWN_PPB 1000.0
 #define PRIOR_SIGMAS	10.0
-/*
- * A packet that was delayed by more than this many mean queueing delays has met
- * a burst of traffic, not the usual queue.
- */
+/* A packet that was delayed by more than this many mean queueing delays has met
+ * a burst of traffic, not the usual queue. */
 #define BURST_QUEUES 5.0
 #define POINTS_USUAL 48
-/*
- * To save CPU time, fits are at least FIT_GAP_NS apart if the last DENSE_POINTS
- * measurements came faster than that on average.
- */
+/* To save CPU time, fits are at least FIT_GAP_NS apart if the last DENSE_POINTS
+ * measurements came faster than that on average. */
 #define DENSE_POINTS 8
 #define FIT_GAP_NS   INT64_C(250000000)
 /* The limit of the search for the drift. No real drift is larger. */
@@ -115,8 +92,7 @@ void corridor_init(struct corridor *corridor, double prior_drift_ppb,
 
 /* -- points as the fit sees them ------------------------------------------- */
 
-/*
- * The measurements of one packet direction, prepared as points (x, y) for the
+/* The measurements of one packet direction, prepared as points (x, y) for the
  * fit.
  *
  * x is the time in seconds after the newest point, so it is at most 0. y is the
@@ -129,10 +105,8 @@ struct side {
 	double x[CORRIDOR_POINTS], y[CORRIDOR_POINTS];
 	double loose_ns[CORRIDOR_POINTS], weight[CORRIDOR_POINTS];
 	uint32_t count;
-	/*
-	 * The factor that was applied to the measurements to get y: 1 for upper
-	 * limits of the offset, -1 for lower limits.
-	 */
+	/* The factor that was applied to the measurements to get y: 1 for upper
+	 * limits of the offset, -1 for lower limits. */
 	double turn;
 	double queue_ns;
 };
@@ -170,11 +144,9 @@ static void fill_side(struct side *side, const struct corridor_wall *wall,
 	}
 }
 
-/*
- * Takes the line with this drift that touches the side's points from below, and
+/* Takes the line with this drift that touches the side's points from below, and
  * returns its y at x = 0. For the lower side, the result has an inverted sign,
- * as that side's points do.
- */
+ * as that side's points do. */
 static double hull(const struct side *side, double drift_ppb)
 {
 	double slope = side->turn * drift_ppb;
@@ -185,11 +157,9 @@ static double hull(const struct side *side, double drift_ppb)
 	return least;
 }
 
-/*
- * Returns the weighted sum of the points' heights above a line. The line has
+/* Returns the weighted sum of the points' heights above a line. The line has
  * this drift, and its y at x = 0 is wall_ns. The unit of the result is the mean
- * queueing delay.
- */
+ * queueing delay. */
 static double strain(const struct side *side, double drift_ppb, double wall_ns)
 {
 	double slope = side->turn * drift_ppb;
@@ -201,22 +171,18 @@ static double strain(const struct side *side, double drift_ppb, double wall_ns)
 	return sum_ns / side->queue_ns;
 }
 
-/*
- * The positions of two parallel lines, as their offsets in ns at the time of
+/* The positions of two parallel lines, as their offsets in ns at the time of
  * the newest measurement. The line `top` touches the measured upper limits of
  * the offset. The line `bottom` touches the lower limits, and has its sign
- * inverted.
- */
+ * inverted. */
 struct walls {
 	double top, bottom;
 };
 
-/*
- * Returns the cost of a drift: minus the logarithm of its likelihood, prior
+/* Returns the cost of a drift: minus the logarithm of its likelihood, prior
  * included. Sets *walls to the two lines that enclose the offset with that
  * drift. Lines that are closer than the shortest round trip are nearly
- * impossible, and get a high cost.
- */
+ * impossible, and get a high cost. */
 static double cost_of(const struct sides *sides, double drift_ppb,
 		      struct walls *walls)
 {
@@ -300,10 +266,8 @@ static double fading(double x)
 	return root;
 }
 
-/*
- * Returns how far from the drift `best`, in the direction `sign`, the
- * likelihood has fallen to about a hundredth.
- */
+/* Returns how far from the drift `best`, in the direction `sign`, the
+ * likelihood has fallen to about a hundredth. */
 static double reach_ppb(const struct sides *sides, double best, double sign)
 {
 	double enough = cost(sides, best) + 4.5;
@@ -334,13 +298,11 @@ static void gather(struct moments *sum, const struct walls *walls, double f,
 	sum->width += weight * (top - bottom);
 }
 
-/*
- * Returns how many measurements of one packet direction effectively decide its
+/* Returns how many measurements of one packet direction effectively decide its
  * fitted line. An old measurement counts little if the clock may since have
  * wandered (loose_ns) by more than the line's error. That error is the mean
  * queueing delay divided by the result. Error and result depend on each other,
- * so the function iterates.
- */
+ * so the function iterates. */
 static double holders(const struct side *side)
 {
 	double count = side->count;
@@ -359,11 +321,9 @@ static double holders(const struct side *side)
 	return count;
 }
 
-/*
- * Returns the sigma of the estimated offset, for a known drift. The estimate is
+/* Returns the sigma of the estimated offset, for a known drift. The estimate is
  * the middle between two fitted lines, the walls. Each wall is off by about its
- * mean queueing delay divided by its number of measurements.
- */
+ * mean queueing delay divided by its number of measurements. */
 static double wall_sigma_ns(const struct sides *sides)
 {
 	double top = sides->upper.queue_ns / holders(&sides->upper);
@@ -380,11 +340,9 @@ static void average(struct corridor *corridor, const struct sides *sides,
 	enum { STEPS = 12 };
 	double best = best_drift(sides);
 	double least = cost(sides, best);
-	/*
-	 * Keep the grid of drifts within +-DRIFT_MOST_PPB. If a clock runs
+	/* Keep the grid of drifts within +-DRIFT_MOST_PPB. If a clock runs
 	 * faster or slower than is allowed, the best fit may lie outside that
-	 * limit.
-	 */
+	 * limit. */
 	double below =
 		smaller(reach_ppb(sides, best, -1), best + DRIFT_MOST_PPB);
 	double above =
@@ -413,8 +371,7 @@ static void average(struct corridor *corridor, const struct sides *sides,
 	corridor->width_ns = sum.width / sum.weight;
 }
 
-/*
- * Returns the mean queueing delay of one packet direction. A measurement's
+/* Returns the mean queueing delay of one packet direction. A measurement's
  * delay is its distance from the line through the fastest measurements. Old
  * measurements have little weight, because the clock has wandered since.
  *
@@ -462,12 +419,10 @@ static void fill_sides(struct sides *sides, const struct corridor *corridor,
 		  corridor->wander_ppb);
 }
 
-/*
- * Estimates the mean queueing delay of one direction, and the round trip
+/* Estimates the mean queueing delay of one direction, and the round trip
  * without queues. The clocks' offset cancels out in a round trip, so this works
  * whatever the clocks do. The sum of two exponential delays has a median of
- * 1.68 times the mean of one.
- */
+ * 1.68 times the mean of one. */
 static void learn_trips(struct corridor *corridor)
 {
 	uint32_t count = corridor->trip_count < CORRIDOR_TRIPS
@@ -485,29 +440,23 @@ static void learn_trips(struct corridor *corridor)
 	double guess_ns =
 		larger(QUEUE_FIRST_NS, QUEUE_OF_DELAY * (double)least_ns);
 
-	/*
-	 * Average the measured queueing delay with guess_ns. The guess counts
-	 * as much as QUEUE_GUESS_TRIPS measured round trips.
-	 */
+	/* Average the measured queueing delay with guess_ns. The guess counts
+	 * as much as QUEUE_GUESS_TRIPS measured round trips. */
 	queue_ns = larger((queue_ns * count + guess_ns * QUEUE_GUESS_TRIPS) /
 				  (count + QUEUE_GUESS_TRIPS),
 			  QUEUE_LEAST_NS);
-	/*
-	 * Even the shortest round trip has spent some time in queues, so
+	/* Even the shortest round trip has spent some time in queues, so
 	 * subtract that time. With an exponential delay in each direction, the
 	 * shortest of n round trips is expected to wait queue_ns * sqrt(pi / 2
-	 * / n). The constant 1.6 approximates pi / 2.
-	 */
+	 * / n). The constant 1.6 approximates pi / 2. */
 	corridor->queue_ns = queue_ns;
 	corridor->least_trip_ns =
 		(double)least_ns - queue_ns * sqrt(1.6 / count);
 }
 
-/*
- * Divides the round trip's mean queueing delay between the two directions
+/* Divides the round trip's mean queueing delay between the two directions
  * (upper and lower). Each gets a share in proportion to how far its
- * measurements scatter from their fitted line.
- */
+ * measurements scatter from their fitted line. */
 static void learn_queues(struct corridor *corridor, const struct sides *sides)
 {
 	double queue_ns = corridor->queue_ns;
@@ -522,11 +471,9 @@ static void learn_queues(struct corridor *corridor, const struct sides *sides)
 		larger(QUEUE_LEAST_NS, 2 * queue_ns * bottom / (top + bottom));
 }
 
-/*
- * If the drift was measured well, makes it the Bayesian prior of the next fit.
+/* If the drift was measured well, makes it the Bayesian prior of the next fit.
  * That fit uses mostly the same measurements again. So the prior gets a wide
- * spread, or those measurements would count twice.
- */
+ * spread, or those measurements would count twice. */
 static void learn_prior(struct corridor *corridor)
 {
 	if (corridor->drift_sigma_ppb > DRIFT_KNOWN_PPB)
@@ -542,11 +489,9 @@ static void fit(struct corridor *corridor, int64_t base_ns)
 
 	learn_trips(corridor);
 	fill_sides(&sides, corridor, base_ns);
-	/*
-	 * Fit with all measurements first, and only then ignore those that
+	/* Fit with all measurements first, and only then ignore those that
 	 * bursts of traffic have delayed. With a wrong drift, good measurements
-	 * would look delayed.
-	 */
+	 * would look delayed. */
 	corridor->drift_ppb = best_drift(&sides);
 	learn_queues(corridor, &sides);
 	fill_sides(&sides, corridor, base_ns);
@@ -566,11 +511,9 @@ static void drop(struct corridor_wall *wall, uint32_t index)
 		wall->points[i] = wall->points[i + 1];
 }
 
-/*
- * Makes room for one more measurement (point) in `wall`. If it is full, drops
+/* Makes room for one more measurement (point) in `wall`. If it is full, drops
  * the least useful point: the one furthest from the fitted line, where age adds
- * to the distance. The newest quarter of the points always stays.
- */
+ * to the distance. The newest quarter of the points always stays. */
 static void make_room(struct corridor *corridor, struct corridor_wall *wall,
 		      double turn)
 {
@@ -603,10 +546,8 @@ static void put(struct corridor *corridor, struct corridor_wall *wall,
 	wall->count++;
 }
 
-/*
- * Merges a new measurement into the last point of `wall`; both are from the
- * same burst of requests. The one with less queueing delay is kept.
- */
+/* Merges a new measurement into the last point of `wall`; both are from the
+ * same burst of requests. The one with less queueing delay is kept. */
 static void merge(struct corridor *corridor, struct corridor_wall *wall,
 		  double turn, int64_t at_ns, int64_t y_ns)
 {
@@ -621,10 +562,8 @@ static void merge(struct corridor *corridor, struct corridor_wall *wall,
 	wall->points[last].y_ns = y_ns;
 }
 
-/*
- * Records the round trip of the newest exchange. For a burst of exchanges, it
- * combines the fastest packet of each direction.
- */
+/* Records the round trip of the newest exchange. For a burst of exchanges, it
+ * combines the fastest packet of each direction. */
 static void note_trip(struct corridor *corridor)
 {
 	uint32_t last = corridor->upper.count - 1;
@@ -673,11 +612,9 @@ static void forget(struct corridor *corridor, double spread_ppb)
 	corridor->surprises = surprises;
 }
 
-/*
- * Compares a new exchange with the predicted offset, and adapts wander_ppb, the
+/* Compares a new exchange with the predicted offset, and adapts wander_ppb, the
  * assumed random walk of the rate. If the exchange is impossibly far off, drops
- * all earlier measurements and returns false.
- */
+ * all earlier measurements and returns false. */
 static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 		  int64_t lower_ns, bool is_burst)
 {
@@ -699,11 +636,9 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	}
 	if (is_burst)
 		return true;
-	/*
-	 * The lines fitted to the two directions should be a round trip apart.
+	/* The lines fitted to the two directions should be a round trip apart.
 	 * If they are clearly closer, the rate wanders more than assumed, so
-	 * raise wander_ppb.
-	 */
+	 * raise wander_ppb. */
 	if (corridor->trip_count >= TRIPS_ENOUGH &&
 	    corridor->width_ns <
 	    corridor->least_trip_ns - NARROW_QUEUES * corridor->queue_ns)
@@ -715,11 +650,9 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 	return true;
 }
 
-/*
- * Returns true if the fit can be skipped for this exchange. A fit takes far
+/* Returns true if the fit can be skipped for this exchange. A fit takes far
  * more CPU time than the rest of an exchange. During long fast polling there
- * are many measurements, so one more changes little.
- */
+ * are many measurements, so one more changes little. */
 static bool may_put_off_fit(const struct corridor *corridor, int64_t at_ns)
 {
 	const struct corridor_wall *wall = &corridor->upper;

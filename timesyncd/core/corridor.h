@@ -40,42 +40,30 @@ struct corridor_wall {
 		int64_t y_ns;
 	} points[CORRIDOR_POINTS]; /* oldest first */
 	uint32_t count;
-	/*
-	 * The mean queueing delay in this direction: the mean distance of the
-	 * points from the line through the fastest ones.
-	 */
+	/* The mean queueing delay in this direction: the mean distance of the
+	 * points from the line through the fastest ones. */
 	double queue_ns;
 };
 
 struct corridor {
 	struct corridor_wall upper, lower;
-	/*
-	 * The most measurements that `upper` and `lower` each keep. It is 48
-	 * unless it is changed before the first measurement.
-	 */
+	/* The most measurements that `upper` and `lower` each keep. It is 48
+	 * unless it is changed before the first measurement. */
 	uint32_t capacity;
-	/*
-	 * A ring of the last round-trip times. Unlike one-way measurements,
-	 * they do not depend on the clocks' offset.
-	 */
+	/* A ring of the last round-trip times. Unlike one-way measurements,
+	 * they do not depend on the clocks' offset. */
 	int64_t trips_ns[CORRIDOR_TRIPS];
 	/* The number of all round trips so far, also those that have left the
 	 * ring. */
 	uint32_t trip_count;
 	double prior_drift_ppb, prior_spread_ppb;
-	/*
-	 * The assumed random walk of the rate, in ppb per square root of a
-	 * second.
-	 */
+	/* The assumed random walk of the rate, in ppb per square root of a
+	 * second. */
 	double wander_ppb;
-	/*
-	 * The remaining fields are the result of the fit. corridor_add()
-	 * updates them.
-	 */
-	/*
-	 * Our raw time of the newest measurement. offset_ns is the peer's clock
-	 * minus ours at that time.
-	 */
+	/* The remaining fields are the result of the fit. corridor_add()
+	 * updates them. */
+	/* Our raw time of the newest measurement. offset_ns is the peer's clock
+	 * minus ours at that time. */
 	int64_t at_ns;
 	/* Raw time of the last full fit. Since then, offset_ns has only
 	 * followed the drift. */
@@ -83,18 +71,14 @@ struct corridor {
 	int64_t offset_ns;
 	double drift_ppb;
 	double offset_sigma_ns, drift_sigma_ppb;
-	/*
-	 * The distance between the two lines that are fitted to the fastest
-	 * packets of each direction.
-	 */
+	/* The distance between the two lines that are fitted to the fastest
+	 * packets of each direction. */
 	double width_ns;
 	/* The mean time in queues in one direction, estimated from the round
 	 * trips. */
 	double queue_ns;
-	/*
-	 * The estimated round trip without queueing. A plausible fit has a
-	 * width_ns of at least this much.
-	 */
+	/* The estimated round trip without queueing. A plausible fit has a
+	 * width_ns of at least this much. */
 	double least_trip_ns;
 	uint64_t surprises;
 };
@@ -102,8 +86,7 @@ struct corridor {
 void corridor_init(struct corridor *corridor, double prior_drift_ppb,
 		   double prior_spread_ppb);
 
-/*
- * Adds one exchange, or the fastest packet of each direction in a burst of
+/* Adds one exchange, or the fastest packet of each direction in a burst of
  * exchanges. at_ns is our raw time, and must not be before that of the last
  * call.
  *
@@ -121,10 +104,8 @@ bool corridor_add(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
  * points. */
 int64_t corridor_offset_at(const struct corridor *corridor, int64_t raw_ns);
 
-/*
- * Returns the standard deviation of the result of corridor_offset_at(). It does
- * not include the error from a wrong model.
- */
+/* Returns the standard deviation of the result of corridor_offset_at(). It does
+ * not include the error from a wrong model. */
 double corridor_sigma_at_ns(const struct corridor *corridor, int64_t raw_ns);
 
 #endif

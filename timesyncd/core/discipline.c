@@ -1,7 +1,5 @@
-/*
- * Moves the published clock towards the measured time by changing its rate
- * (slewing), never by a step.
- */
+/* Moves the published clock towards the measured time by changing its rate
+ * (slewing), never by a step. */
 #include "timesyncd/core/discipline.h"
 
 #include <math.h>
@@ -11,25 +9,19 @@
 #include "common/units.h"
 #include "timesyncd/core/sigma.h"
 
-/*
- * If the published clock is further than this many sigmas from the measured
- * time, the difference (the residual) is not noise.
- */
+/* If the published clock is further than this many sigmas from the measured
+ * time, the difference (the residual) is not noise. */
 #define SURE_SIGMAS 3.0
-/*
- * The largest fraction of the clock's error that is corrected in one second,
- * when that error is too large to be noise.
- */
+/* The largest fraction of the clock's error that is corrected in one second,
+ * when that error is too large to be noise. */
 #define FASTEST_RATE 0.7
 
 void discipline_configure(struct discipline *discipline, double adjustment_rate,
 			  int64_t max_slew_ppb, int64_t max_rate_ppb,
 			  int64_t max_correction_ns)
 {
-	/*
-	 * adjustment_rate is the fraction of the clock's error that is
-	 * corrected each second. More than 1 would overshoot.
-	 */
+	/* adjustment_rate is the fraction of the clock's error that is
+	 * corrected each second. More than 1 would overshoot. */
 	discipline->adjustment_rate = adjustment_rate < 1 ? adjustment_rate : 1;
 	discipline->max_slew_ppb = max_slew_ppb;
 	discipline->max_rate_ppb = max_rate_ppb;
@@ -86,10 +78,8 @@ static double clip(double v, double limit)
 	return v > limit ? limit : v < -limit ? -limit : v;
 }
 
-/*
- * Slewing may correct only a limited amount in each hour. This function charges
- * the amount slewed between the last update and raw_ns to that budget.
- */
+/* Slewing may correct only a limited amount in each hour. This function charges
+ * the amount slewed between the last update and raw_ns to that budget. */
 static void settle(struct discipline *discipline, int64_t raw_ns)
 {
 	guard_budget_spend(&discipline->budget, raw_ns,
@@ -97,8 +87,7 @@ static void settle(struct discipline *discipline, int64_t raw_ns)
 					   discipline->slew_ppb));
 }
 
-/*
- * Returns the largest slew for the next second, in ppb (ns per second). It is
+/* Returns the largest slew for the next second, in ppb (ns per second). It is
  * limited by max_slew, and by what is left of the hourly budget max_correction.
  */
 static double slew_limit_ppb(struct discipline *discipline, int64_t raw_ns,
@@ -115,8 +104,7 @@ static double slew_limit_ppb(struct discipline *discipline, int64_t raw_ns,
 	return limit_ppb;
 }
 
-/*
- * Sets the published clock's offset at raw_ns, and its rate: drift_ppb plus
+/* Sets the published clock's offset at raw_ns, and its rate: drift_ppb plus
  * slew_ppb, each cut to its limit. The drift is cut to max_rate, because two
  * raw clocks cannot drift apart faster, whatever a few noisy measurements say.
  */
@@ -134,12 +122,10 @@ static void set_line(struct discipline *discipline, int64_t raw_ns,
 		(int32_t)lround(discipline->coast_ppb + slew_ppb);
 }
 
-/*
- * Returns the fraction of residual_ns, the published clock's distance from the
+/* Returns the fraction of residual_ns, the published clock's distance from the
  * measured time, to correct in the next second. That is adjustment_rate if the
  * residual may be noise. A larger residual is corrected faster, up to
- * FASTEST_RATE.
- */
+ * FASTEST_RATE. */
 static double pull(const struct discipline *discipline, double residual_ns,
 		   double sigma_ns)
 {
@@ -173,12 +159,10 @@ static int64_t into_aim(const struct discipline *discipline, int64_t offset_ns)
 						   : offset_ns;
 }
 
-/*
- * Changes the published clock's rate at raw_ns to drift_ppb plus slew_ppb. The
+/* Changes the published clock's rate at raw_ns to drift_ppb plus slew_ppb. The
  * clock's offset should lie within the interval discipline->aim. If it is too
  * far outside, a much faster slew replaces slew_ppb. That slew moves the offset
- * towards target_ns, which lies within the interval.
- */
+ * towards target_ns, which lies within the interval. */
 static void bend(struct discipline *discipline, int64_t raw_ns,
 		 int64_t target_ns, double drift_ppb, double slew_ppb)
 {

@@ -1,7 +1,5 @@
-/*
- * Handles a "dispute": a time source that used to agree gives a time outside
- * our error bound, so all sources are asked again.
- */
+/* Handles a "dispute": a time source that used to agree gives a time outside
+ * our error bound, so all sources are asked again. */
 #include "timesyncd/core/dispute.h"
 
 #include <inttypes.h>
@@ -25,12 +23,10 @@ static struct interval claim_at(const struct timesync *t,
 			  claim->measured_ns);
 }
 
-/*
- * Opens a dispute, because `source` contradicts our error bound. Earlier
+/* Opens a dispute, because `source` contradicts our error bound. Earlier
  * answers of all peers become invalid, and those peers are asked again. Answers
  * that arrived after asked_ns stay valid, because they are as new as the answer
- * of `source`.
- */
+ * of `source`. */
 static void open_dispute(struct timesync *t, const struct peer *source,
 			 int64_t asked_ns, int64_t raw_ns)
 {
@@ -57,12 +53,10 @@ static void open_dispute(struct timesync *t, const struct peer *source,
 	state_hurry(t, raw_ns);
 }
 
-/*
- * Call it for a peer that contradicts our error bound. Returns true if that may
+/* Call it for a peer that contradicts our error bound. Returns true if that may
  * open a dispute, in which all sources are asked again. On a node, a
  * contradiction by the leader opens no dispute, because it ends the state
- * SYNCED anyway (select.h).
- */
+ * SYNCED anyway (select.h). */
 static bool may_open(const struct timesync *t, const struct peer *peer,
 		     int64_t raw_ns)
 {
@@ -108,11 +102,9 @@ void dispute_note_answer(struct timesync *t, struct peer *peer,
 	if (party->dissents && may_open(t, peer, raw_ns))
 		open_dispute(t, peer, asked_ns, raw_ns);
 	party->agreed = !party->dissents;
-	/*
-	 * If most references contradict us, our oscillator's rate may have
+	/* If most references contradict us, our oscillator's rate may have
 	 * changed, so forget the measured rate. Answers that are extrapolated
-	 * at the old rate would never agree with each other.
-	 */
+	 * at the old rate would never agree with each other. */
 	if (!t->dispute.overruled && most_references_dissent(t)) {
 		t->dispute.overruled = true;
 		ageing_forget(t);
@@ -135,12 +127,10 @@ bool dispute_defers(const struct timesync *t, uint32_t index)
 	return false;
 }
 
-/*
- * One source has contradicted our error bound, and all sources were asked
+/* One source has contradicted our error bound, and all sources were asked
  * again. Returns true if their answers show that this source is wrong. If it is
  * an external reference, only other references count, because the nodes may
- * have been paused together with us.
- */
+ * have been paused together with us. */
 static bool is_refuted(const struct timesync *t, int64_t raw_ns)
 {
 	const struct dispute *dispute = &t->dispute;
@@ -188,12 +178,10 @@ void dispute_drop(struct timesync *t)
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct dispute_party *party = &t->peers[i].party;
 
-		/*
-		 * We have dropped our own interval for the time. So the sources
+		/* We have dropped our own interval for the time. So the sources
 		 * that contradicted that interval were right, and now count as
 		 * having agreed. A source that does not answer has taken
-		 * neither side, so its `agreed` stays as it is.
-		 */
+		 * neither side, so its `agreed` stays as it is. */
 		party->agreed = party->dissents ||
 				(party->agreed && t->peers[i].misses > 0);
 		party->dissents = false;

@@ -1,5 +1,4 @@
-/*
- * A "dispute" opens when a time source that used to agree gives a time outside
+/* A "dispute" opens when a time source that used to agree gives a time outside
  * our error bound. Either that source is wrong, or our raw clock was paused.
  * After a pause, all earlier answers are wrong together. The states of a
  * dispute:
@@ -25,39 +24,27 @@
 struct peer;
 struct timesync;
 
-/*
- * What is recorded about one time source for disputes, in which a source
- * contradicts our error bound. All zero at the start.
- */
+/* What is recorded about one time source for disputes, in which a source
+ * contradicts our error bound. All zero at the start. */
 struct dispute_party {
-	/*
-	 * True if the source's last time agreed with our error bound, and no
-	 * majority contradicted it.
-	 */
+	/* True if the source's last time agreed with our error bound, and no
+	 * majority contradicted it. */
 	bool agreed;
-	/*
-	 * True if the source's last time was outside our error bound when it
-	 * arrived.
-	 */
+	/* True if the source's last time was outside our error bound when it
+	 * arrived. */
 	bool dissents;
-	/*
-	 * True if a dispute has made the source's last answer invalid, and the
-	 * source has not answered since.
-	 */
+	/* True if a dispute has made the source's last answer invalid, and the
+	 * source has not answered since. */
 	bool recalled;
-	/*
-	 * Raw time at which other sources last refuted this source in a
-	 * dispute.
-	 */
+	/* Raw time at which other sources last refuted this source in a
+	 * dispute. */
 	int64_t lost_ns;
 	/* How long after lost_ns the source may open another dispute. */
 	int64_t wait_ns;
 };
 
-/*
- * A dispute: one source has contradicted our error bound, and all sources are
- * being asked again. All zero if no dispute is open.
- */
+/* A dispute: one source has contradicted our error bound, and all sources are
+ * being asked again. All zero if no dispute is open. */
 struct dispute {
 	bool open;
 	bool by_reference;
@@ -66,41 +53,31 @@ struct dispute {
 	struct bound_witness claim;
 };
 
-/*
- * Compares an accepted answer of `peer` with our error bound. A contradiction
+/* Compares an accepted answer of `peer` with our error bound. A contradiction
  * may open a dispute, in which all sources are asked again. asked_ns is the raw
- * time of the request.
- */
+ * time of the request. */
 void dispute_note_answer(struct timesync *t, struct peer *peer,
 			 int64_t asked_ns, int64_t raw_ns);
 
-/*
- * Returns true if the node t->peers[index] contradicts our time, and must be
+/* Returns true if the node t->peers[index] contradicts our time, and must be
  * ignored for now. A contradiction makes us discard the earlier answers and ask
  * all sources again. The node is ignored until those sources have answered.
- * Otherwise the first two answers alone could form a majority.
- */
+ * Otherwise the first two answers alone could form a majority. */
 bool dispute_defers(const struct timesync *t, uint32_t index);
 
-/*
- * Ends an open dispute if the source that contradicted our error bound has been
+/* Ends an open dispute if the source that contradicted our error bound has been
  * proved wrong. Call it after each source selection that has not replaced our
  * own time interval. `confirmed` is true if a majority of the sources agrees
- * with that interval.
- */
+ * with that interval. */
 void dispute_settle(struct timesync *t, int64_t raw_ns, bool confirmed);
 
-/*
- * Ends the dispute because our own interval for the time was dropped, which
- * leaves nothing to dispute.
- */
+/* Ends the dispute because our own interval for the time was dropped, which
+ * leaves nothing to dispute. */
 void dispute_drop(struct timesync *t);
 
-/*
- * Returns t->truth, our interval for the time, as it must be published. While a
+/* Returns t->truth, our interval for the time, as it must be published. While a
  * source disputes that interval, the result is widened to cover that source's
- * time too.
- */
+ * time too. */
 struct bound_witness dispute_cover(const struct timesync *t, int64_t raw_ns);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Estimates clock offset and drift from several NTP servers together. The
+/* Estimates clock offset and drift from several NTP servers together. The
  * stored exchanges (points) of all servers pass through Kalman filters with
  * different assumptions (models), whose results are averaged. See ensemble.h.
  */
@@ -16,80 +15,57 @@
 #include "timesyncd/core/sigma.h"
 
 #define JITTER_LEAST_NS 1000.0
-/*
- * A packet may seem to arrive earlier than the model's fastest delay allows. It
+/* A packet may seem to arrive earlier than the model's fastest delay allows. It
  * still fits the model if it is early by at most this many sigmas plus one
- * jitter (the mean queueing delay).
- */
+ * jitter (the mean queueing delay). */
 #define FITTING_SIGMAS 5.0
-/*
- * An exchange counts as late if its round trip exceeds the model's round trip
- * without queues by this many jitters (mean queueing delays).
- */
+/* An exchange counts as late if its round trip exceeds the model's round trip
+ * without queues by this many jitters (mean queueing delays). */
 #define LATE_JITTERS 8.0
-/*
- * This many late exchanges in a row mean that packets take a longer network
- * route, however much their delays scatter.
- */
+/* This many late exchanges in a row mean that packets take a longer network
+ * route, however much their delays scatter. */
 #define DETOUR_POINTS 3u
-/*
- * When the network route changes, we assume that the delay of one direction
+/* When the network route changes, we assume that the delay of one direction
  * changes by half as much as the median round trip. SIDE_JITTERS is the error
- * of that assumption. Its unit is the jitter, the mean queueing delay.
- */
+ * of that assumption. Its unit is the jitter, the mean queueing delay. */
 #define SIDE_JITTERS 0.3
-/*
- * The log-likelihoods that are added to a model's score for a late exchange,
- * and for a change of the network route or a jump of a clock.
- */
+/* The log-likelihoods that are added to a model's score for a late exchange,
+ * and for a change of the network route or a jump of a clock. */
 #define LATE_SCORE   (-8.0)
 #define CHANGE_SCORE (-16.0)
-/*
- * A detour is a network route that is longer than the shortest one. It adds a
+/* A detour is a network route that is longer than the shortest one. It adds a
  * bias to the measured offset. The model may be wrong about when a detour
  * began, and then has a wrong bias. So it estimates the bias anew if a packet
  * arrives DETOUR_SIGMAS standard deviations earlier than predicted. That adds
  * DETOUR_SCORE to the model's log-likelihood. The penalty is smaller than the
- * one for a clock jump.
- */
+ * one for a clock jump. */
 #define DETOUR_SIGMAS 2.0
 #define DETOUR_SCORE  (-4.0)
-/*
- * When a stored exchange (a point) must be dropped, EDGE_POINTS stay on each
+/* When a stored exchange (a point) must be dropped, EDGE_POINTS stay on each
  * side of a change of the network route. The newest NEWEST_POINTS always stay.
  */
 #define EDGE_POINTS   10u
 #define NEWEST_POINTS 24u
-/*
- * The random walk of a typical server's own clock, in ns per square root of a
- * second.
- */
+/* The random walk of a typical server's own clock, in ns per square root of a
+ * second. */
 #define STEADY_WALK_NS 500.0
-/*
- * The caller's guess of the drift loses weight as the measurements span more
- * time: its sigma grows by this much for each second.
- */
+/* The caller's guess of the drift loses weight as the measurements span more
+ * time: its sigma grows by this much for each second. */
 #define GUESS_FADES_PPB_PER_S 30.0
 
-/*
- * The indexes of the Kalman filter's states. After the drift, server m has two
+/* The indexes of the Kalman filter's states. After the drift, server m has two
  * "walls", at 1 + 2 m and 2 + 2 m. They are the values of T2 - T1 and of T3 -
  * T4 without queueing. Then come the biases of the offset, only for servers
- * whose packets have taken a longer route.
- */
+ * whose packets have taken a longer route. */
 enum { DRIFT, STATES = 1 + 3 * ENSEMBLE_MEMBERS };
 
-/*
- * The kinds of delay noise that the models try. They range from pure
+/* The kinds of delay noise that the models try. They range from pure
  * exponential queueing delay to almost normal noise. The last two assume
- * servers whose own clocks wander.
- */
+ * servers whose own clocks wander. */
 static const struct shape {
-	/*
-	 * A packet's random delay is modelled as an exponential part (`queue`)
+	/* A packet's random delay is modelled as an exponential part (`queue`)
 	 * plus a normal part (`noise`). Each is given as a fraction of the
-	 * measured jitter.
-	 */
+	 * measured jitter. */
 	double queue, noise;
 	/* The random walk of each server's clock, per square root of a
 	 * second. */
@@ -114,29 +90,21 @@ struct model {
 	double wander_ppb;
 	double score; /* logarithm of the likelihood */
 	uint32_t walls, states;
-	/*
-	 * For each server, the index in `mean` of the offset bias that a longer
-	 * network route causes; 0 if the server has no such state.
-	 */
+	/* For each server, the index in `mean` of the offset bias that a longer
+	 * network route causes; 0 if the server has no such state. */
 	uint32_t bias[ENSEMBLE_MEMBERS];
 	/* The sigma with which each bias began. */
 	double bias_prior_ns[ENSEMBLE_MEMBERS];
-	/*
-	 * The Kalman filter's state. The drift is in ppb. Each server's two
+	/* The Kalman filter's state. The drift is in ppb. Each server's two
 	 * one-way offsets (its walls) are in ns from that server's first
-	 * measured offset. The biases are in ns.
-	 */
+	 * measured offset. The biases are in ns. */
 	double mean[STATES];
 	double covariance[STATES][STATES];
-	/*
-	 * For each server, the number of exchanges in a row whose round trip
-	 * was far too long.
-	 */
+	/* For each server, the number of exchanges in a row whose round trip
+	 * was far too long. */
 	uint32_t late_count[ENSEMBLE_MEMBERS];
-	/*
-	 * Bit m is set if the last exchange with server m showed a clock jump,
-	 * which restarted that server's states.
-	 */
+	/* Bit m is set if the last exchange with server m showed a clock jump,
+	 * which restarted that server's states. */
 	uint32_t changed;
 };
 
@@ -152,11 +120,9 @@ static double square(double x)
 
 /* -- the points of one server ---------------------------------------------- */
 
-/*
- * Estimates the mean queueing delay of one direction. Successive round trips
+/* Estimates the mean queueing delay of one direction. Successive round trips
  * differ by 1.5 times that mean on average. These differences do not depend on
- * the clocks, and a new network route changes only one of them.
- */
+ * the clocks, and a new network route changes only one of them. */
 static double measure_jitter_ns(const struct ensemble_member *member)
 {
 	const uint32_t count = member->count - 1;
@@ -172,12 +138,10 @@ static double measure_jitter_ns(const struct ensemble_member *member)
 	return fmax((double)sum_ns / count / 1.5, JITTER_LEAST_NS);
 }
 
-/*
- * Assigns each stored exchange (point) to a network route by its round trip,
+/* Assigns each stored exchange (point) to a network route by its round trip,
  * and finds the shortest route. A point that is marked `suspect`, as too slow,
  * gets the route of the point before it. A past route of only one or two points
- * may come from a wrong timestamp, so it does not count as the shortest.
- */
+ * may come from a wrong timestamp, so it does not count as the shortest. */
 static void find_routes(struct ensemble_member *member)
 {
 	int64_t trips_ns[ENSEMBLE_POINTS] = {0},
@@ -217,21 +181,17 @@ bool ensemble_has_detour(const struct ensemble_member *member)
 	return false;
 }
 
-/*
- * Returns the index of the least useful stored exchange of a server whose array
- * is full.
- */
+/* Returns the index of the least useful stored exchange of a server whose array
+ * is full. */
 static uint32_t spare_point(const struct ensemble_member *member)
 {
 	const struct ensemble_point *points = member->points;
 	const uint32_t last = ENSEMBLE_POINTS - 1;
 	uint32_t edge = last, spare;
 
-	/*
-	 * First choose a point that is marked `suspect` and whose round trip is
+	/* First choose a point that is marked `suspect` and whose round trip is
 	 * far too long. No model uses such points, and the check against delay
-	 * attacks (guard.h) may mark hundreds in a row.
-	 */
+	 * attacks (guard.h) may mark hundreds in a row. */
 	for (uint32_t i = 0; i <= last; i++)
 		if (points[i].suspect &&
 		    (double)(points[i].delay_ns - points[i].route_ns) >
@@ -277,12 +237,10 @@ void ensemble_add(struct ensemble_member *member,
 
 /* -- one model ------------------------------------------------------------- */
 
-/*
- * The Kalman filter's prediction step: advances the model by age_s seconds. The
+/* The Kalman filter's prediction step: advances the model by age_s seconds. The
  * offset states of all servers ("walls") move together, by our drift and by its
  * random walk. The two states of one server also move with that server's own
- * clock.
- */
+ * clock. */
 static void predict(struct model *model, double age_s)
 {
 	double(*p)[STATES] = model->covariance;
@@ -305,26 +263,20 @@ static void predict(struct model *model, double age_s)
 	p[DRIFT][DRIFT] += walk;
 }
 
-/*
- * One direction of an exchange. Its value y_ns measures the sum of two states:
+/* One direction of an exchange. Its value y_ns measures the sum of two states:
  * the one-way offset without queueing (at index `wall`), and the bias of the
- * server's network route.
- */
+ * server's network route. */
 struct packet {
 	uint32_t wall, member;
-	/*
-	 * The packet's direction: 1 for a request, whose delay raises y_ns, and
-	 * -1 for an answer, whose delay lowers it.
-	 */
+	/* The packet's direction: 1 for a request, whose delay raises y_ns, and
+	 * -1 for an answer, whose delay lowers it. */
 	double turn;
 	double y_ns, jitter_ns;
 };
 
-/*
- * Returns the entry of `row` for the offset bias of the packet's network route;
+/* Returns the entry of `row` for the offset bias of the packet's network route;
  * 0 if that server has no bias state. `row` is the vector of means, or one row
- * of the covariance matrix.
- */
+ * of the covariance matrix. */
 static double bias_in(const struct model *model, const struct packet *packet,
 		      const double *row)
 {
@@ -381,12 +333,10 @@ static void begin_wall(struct model *model, const struct packet *packet)
 		packet->turn * model->shape.queue * packet->jitter_ns;
 }
 
-/*
- * Tells the model that packets of server m take a new network route, whose
+/* Tells the model that packets of server m take a new network route, whose
  * usual round trip is trip_ns. The server's two one-way offsets keep their
  * middle, and move apart to match that round trip. The offset bias that the
- * route causes is estimated anew.
- */
+ * route causes is estimated anew. */
 static void begin_route(struct model *model,
 			const struct ensemble_member *member, uint32_t m,
 			int64_t trip_ns)
@@ -445,8 +395,7 @@ static void observe(struct model *model, const struct packet *packet)
 	model->score += fmax(got.score - log(model->shape.queue), CHANGE_SCORE);
 }
 
-/*
- * Adds an assumption to the model: the routes to all servers have grown longer
+/* Adds an assumption to the model: the routes to all servers have grown longer
  * in the same direction, as after a change of our uplink. `side` says where the
  * extra delay is: 1 in the requests, -1 in the answers, 0 in both equally.
  *
@@ -483,12 +432,10 @@ static void assume_side(struct model *model,
 	}
 }
 
-/*
- * Records that the clock offset of server m has jumped. by_ppb is the jump
+/* Records that the clock offset of server m has jumped. by_ppb is the jump
  * divided by the time since the previous exchange. If most servers jump at
  * once, our own rate may have changed by by_ppb, so the drift's variance is
- * raised.
- */
+ * raised. */
 static void note_change(struct model *model, uint32_t m, double by_ppb)
 {
 	model->late_count[m] = 0;
@@ -498,13 +445,11 @@ static void note_change(struct model *model, uint32_t m, double by_ppb)
 		model->covariance[DRIFT][DRIFT] += square(by_ppb);
 }
 
-/*
- * Checks whether the stored exchange `index` of server m took a new network
+/* Checks whether the stored exchange `index` of server m took a new network
  * route, and if so updates the model. Returns the exchange's queueing delay:
  * its round trip minus the model's round trip without queues. The unit is the
  * jitter (the mean queueing delay). The result does not depend on the predicted
- * clock offset.
- */
+ * clock offset. */
 static double follow_route(struct model *model,
 			   const struct ensemble_member *member, uint32_t m,
 			   uint32_t index)
@@ -530,10 +475,8 @@ static double follow_route(struct model *model,
 	return longer;
 }
 
-/*
- * Returns true if the server's packets take a longer route than the shortest,
- * and an asymmetry of that route could explain the point's offset.
- */
+/* Returns true if the server's packets take a longer route than the shortest,
+ * and an asymmetry of that route could explain the point's offset. */
 static bool fits_detour(const struct model *model,
 			const struct ensemble_member *member, uint32_t m,
 			const struct ensemble_point *point)
@@ -548,11 +491,9 @@ static bool fits_detour(const struct model *model,
 			       FITTING_SIGMAS * member->jitter_ns;
 }
 
-/*
- * Returns true for the first or last exchange on a longer network route (a
+/* Returns true for the first or last exchange on a longer network route (a
  * detour). Such an exchange may really have taken the shorter route, and have
- * waited in a queue. It would then distort the fit.
- */
+ * waited in a queue. It would then distort the fit. */
 static bool is_edge_of_detour(const struct ensemble_member *member,
 			      uint32_t index)
 {
@@ -606,10 +547,8 @@ static void take_point(struct model *model,
 	}
 }
 
-/*
- * Feeds the stored exchanges of all servers into the model, in the order of
- * their time. The model starts at the raw time at_ns.
- */
+/* Feeds the stored exchanges of all servers into the model, in the order of
+ * their time. The model starts at the raw time at_ns. */
 static void replay(struct model *model, struct ensemble_member *const *members,
 		   uint32_t count, int64_t at_ns)
 {
@@ -641,11 +580,9 @@ struct average {
 	struct moments drift, log_wander, offsets[ENSEMBLE_MEMBERS];
 };
 
-/*
- * Adds one model's estimate to a weighted average. The new estimate gets
+/* Adds one model's estimate to a weighted average. The new estimate gets
  * `weight`, and the weights of the earlier estimates are first multiplied by
- * `kept`. One of these two factors is always 1.
- */
+ * `kept`. One of these two factors is always 1. */
 static void gather(struct moments *sum, double kept, double weight, double mean,
 		   double variance)
 {
@@ -691,12 +628,10 @@ static void store_fit(struct ensemble_member *member,
 	member->wander_ppb = exp(average->log_wander.mean);
 }
 
-/*
- * Returns the logarithm of a model's prior probability. Most oscillators are
+/* Returns the logarithm of a model's prior probability. Most oscillators are
  * crystals, which wander little, and most servers are steady. The exchanges
  * with a single server hardly show whose clock moves. Without a penalty for a
- * wandering server, the fit would blame the server for our own wander.
- */
+ * wandering server, the fit would blame the server for our own wander. */
 static double prior_score(double wander_ppb, const struct shape *shape)
 {
 	return -log(fmax(wander_ppb, 1)) -
@@ -759,12 +694,10 @@ double ensemble_sigma_at_ns(const struct ensemble_member *member,
 		    square(member->wander_ppb * age_s) * age_s / 3);
 }
 
-/*
- * The result is the shorter of two ages. At the first, the random walk of our
+/* The result is the shorter of two ages. At the first, the random walk of our
  * clock has grown to the size of the jitter: wander * age^1.5 / sqrt(3) =
  * jitter. At the second, the uncertainty of the drift has added up to
- * LATE_JITTERS times the jitter.
- */
+ * LATE_JITTERS times the jitter. */
 double ensemble_memory_s(const struct ensemble_member *member)
 {
 	return fmin(cbrt(3 * square(member->jitter_ns / member->wander_ppb)),

@@ -1,5 +1,4 @@
-/*
- * Estimates clock offset and drift from several NTP servers together. That
+/* Estimates clock offset and drift from several NTP servers together. That
  * helps if their answers are few, or have come by several network routes.
  *
  * Every server measures the same oscillator, ours, so one Kalman filter takes
@@ -37,35 +36,25 @@
 
 #define ENSEMBLE_MEMBERS 8u
 #define ENSEMBLE_POINTS	 64u
-/*
- * A server is used only once it has this many stored exchanges, because fewer
- * say too little about the noise.
- */
+/* A server is used only once it has this many stored exchanges, because fewer
+ * say too little about the noise. */
 #define ENSEMBLE_POINTS_LEAST 6u
-/*
- * A longer network route that has lasted for this time counts as the normal
- * route.
- */
+/* A longer network route that has lasted for this time counts as the normal
+ * route. */
 #define ENSEMBLE_DETOUR_NS (18 * 3600 * NS_PER_SEC)
 
-/*
- * The stored exchanges (points) with one server, and the estimate that is
- * fitted to them. All zero before the first point.
- */
+/* The stored exchanges (points) with one server, and the estimate that is
+ * fitted to them. All zero before the first point. */
 struct ensemble_member {
 	struct ensemble_point {
 		int64_t at_ns; /* Our raw time in the middle of the exchange. */
 		int64_t offset_ns, delay_ns;
-		/*
-		 * The usual round trip of the network route that this exchange
-		 * took.
-		 */
+		/* The usual round trip of the network route that this exchange
+		 * took. */
 		int64_t route_ns;
-		/*
-		 * True if the exchange was so slow that an attacker may have
+		/* True if the exchange was so slow that an attacker may have
 		 * delayed it (guard.h). It does not count as a sign of a new
-		 * route.
-		 */
+		 * route. */
 		bool suspect;
 	} points[ENSEMBLE_POINTS]; /* oldest first */
 	uint32_t count;
@@ -73,11 +62,9 @@ struct ensemble_member {
 	/* jitter_ns, shortest_ns and the points' route_ns are 0 until there are
 	 * ENSEMBLE_POINTS_LEAST points. */
 	double jitter_ns; /* The mean time in queues in one direction. */
-	/*
-	 * The usual round trip of the shortest network route to this server. An
+	/* The usual round trip of the shortest network route to this server. An
 	 * earlier route is considered only if several exchanges in a row have
-	 * taken it.
-	 */
+	 * taken it. */
 	int64_t shortest_ns;
 	/* True if the following fields, the result of the fit, are valid. */
 	bool fitted;
@@ -90,25 +77,20 @@ struct ensemble_member {
 	double wander_ppb;
 };
 
-/*
- * Stores an exchange with this server. `suspect` marks one that was
+/* Stores an exchange with this server. `suspect` marks one that was
  * suspiciously slow. A sample that is not later than the last one is ignored.
  */
 void ensemble_add(struct ensemble_member *member,
 		  const struct exchange_sample *sample, bool suspect);
 
-/*
- * Returns true if the stored exchanges have taken network routes with clearly
- * different round trips.
- */
+/* Returns true if the stored exchanges have taken network routes with clearly
+ * different round trips. */
 bool ensemble_has_detour(const struct ensemble_member *member);
 
-/*
- * Estimates offset and drift for 1 to ENSEMBLE_MEMBERS servers together, and
+/* Estimates offset and drift for 1 to ENSEMBLE_MEMBERS servers together, and
  * writes the result into each member. Each needs at least ENSEMBLE_POINTS_LEAST
  * stored exchanges. drift_ppb and sigma_ppb are a first guess of the drift and
- * its error. The call takes milliseconds.
- */
+ * its error. The call takes milliseconds. */
 void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
 		  double drift_ppb, double sigma_ppb);
 
@@ -118,11 +100,9 @@ int64_t ensemble_offset_at(const struct ensemble_member *member,
 double ensemble_sigma_at_ns(const struct ensemble_member *member,
 			    int64_t raw_ns);
 
-/*
- * Returns for how many seconds a measurement stays useful: the time in which
+/* Returns for how many seconds a measurement stays useful: the time in which
  * our clock's random walk grows as large as the network's jitter. The time is
- * shorter while the drift is uncertain.
- */
+ * shorter while the drift is uncertain. */
 double ensemble_memory_s(const struct ensemble_member *member);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Turns the four timestamps T1..T4 of an NTP-style exchange into an estimate of
- * the clock offset, and an interval that certainly contains it.
- */
+/* Turns the four timestamps T1..T4 of an NTP-style exchange into an estimate of
+ * the clock offset, and an interval that certainly contains it. */
 #include "timesyncd/core/exchange.h"
 
 #include <stdbool.h>

@@ -1,5 +1,4 @@
-/*
- * Computes what one request and its answer say about the peer's clock. The
+/* Computes what one request and its answer say about the peer's clock. The
  * request leaves at T1 and arrives at T2; the answer leaves at T3 and arrives
  * at T4.
  *
@@ -28,10 +27,8 @@
 #define EXCHANGE_RAW_MAX_NS (INT64_C(1) << 60)
 
 struct exchange_sample {
-	/*
-	 * Our raw time at which the answer arrived (T4). If the peer asked and
-	 * we answered, the time at which our answer left (T3).
-	 */
+	/* Our raw time at which the answer arrived (T4). If the peer asked and
+	 * we answered, the time at which our answer left (T3). */
 	int64_t at_ns;
 	/* Our raw time in the middle of the exchange; offset_ns holds for that
 	 * time. */
@@ -50,10 +47,8 @@ struct exchange_limits {
 	int64_t rho_ppb;      /* two raw clocks' rates differ by at most this */
 	int64_t precision_ns; /* The precision of one stamp. */
 	int64_t max_rtt_ns;
-	/*
-	 * If true, max_rtt_ns does not apply while the core measures UTC. Only
-	 * peer.c reads this, because it knows which time is measured.
-	 */
+	/* If true, max_rtt_ns does not apply while the core measures UTC. Only
+	 * peer.c reads this, because it knows which time is measured. */
 	bool utc_at_any_rtt;
 };
 
@@ -72,18 +67,14 @@ exchange_measure_served(const struct exchange_limits *limits, int64_t t1_ns,
 			int64_t t2_ns, int64_t t3_ns, int64_t t4_ns,
 			struct exchange_sample *sample);
 
-/*
- * Returns the interval sample->proven as it stands at the later raw time
- * raw_ns: moved and widened by the range of possible rates `rate`.
- */
+/* Returns the interval sample->proven as it stands at the later raw time
+ * raw_ns: moved and widened by the range of possible rates `rate`. */
 struct interval exchange_proven_at(const struct exchange_sample *sample,
 				   int64_t raw_ns, struct rate_range rate);
 
-/*
- * Returns the limit to use in calculations for rho_ppb, the configured largest
+/* Returns the limit to use in calculations for rho_ppb, the configured largest
  * difference between two clocks' rates. The ratio of two such rates can differ
- * from 1 by rho plus a second-order term, which is added here.
- */
+ * from 1 by rho plus a second-order term, which is added here. */
 int64_t exchange_effective_rho_ppb(int64_t rho_ppb);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Decides when users get UTC, and when they get the cluster's own time instead
+/* Decides when users get UTC, and when they get the cluster's own time instead
  * (the fall-back). Each change raises the clock's disruption counter, which
- * tells readers that the time may have jumped.
- */
+ * tells readers that the time may have jumped. */
 #include "timesyncd/core/fallback.h"
 
 #include <stddef.h>
@@ -10,30 +8,22 @@
 #include "timesyncd/core/bound.h"
 #include "timesyncd/core/reference.h"
 
-/*
- * Users are switched to the cluster's own time this long before the UTC clock
+/* Users are switched to the cluster's own time this long before the UTC clock
  * expires. The shared clock page is rewritten once a second, and must not
- * expire in between.
- */
+ * expire in between. */
 #define LEAVE_BEFORE_NS (3 * NS_PER_SEC / 2)
-/*
- * Users are switched back to UTC only if the UTC clock will stay usable for
+/* Users are switched back to UTC only if the UTC clock will stay usable for
  * this long. That is more than LEAVE_BEFORE_NS, so that a clock near its expiry
- * does not cause switching back and forth.
- */
+ * does not cause switching back and forth. */
 #define RETURN_FOR_NS (8 * NS_PER_SEC)
-/*
- * Readers may still get the old leader's time shortly after a change of leader.
+/* Readers may still get the old leader's time shortly after a change of leader.
  * The new leader's time may then be slightly behind what they have read. A
- * difference up to this limit does not count as a step back.
- */
+ * difference up to this limit does not count as a step back. */
 #define HANDOVER_NS (500 * NS_PER_MS)
 
-/*
- * Returns true if the clock `utc` will stay usable for more than for_ns. New
+/* Returns true if the clock `utc` will stay usable for more than for_ns. New
  * answers keep postponing the expiry of a SYNCED clock, so for such a clock
- * only the growth of its error bound counts.
- */
+ * only the growth of its error bound counts. */
 static bool lasts(const struct timesync_clock *utc, int64_t raw_ns,
 		  int64_t for_ns)
 {
@@ -65,8 +55,7 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 	       timesync_has_bound(shifted, raw_ns);
 }
 
-/*
- * Returns how much to add to the counter of clock jumps (disruptions) that
+/* Returns how much to add to the counter of clock jumps (disruptions) that
  * users see. That counter must never fall.
  *
  * `count` is the jump counter of the clock that is being shown, which is UTC or
@@ -96,23 +85,19 @@ static bool note_change(struct fallback *f)
 			     is_utc != (f->bounded_epoch == REFERENCE_EPOCH);
 
 	f->bounded_epoch = f->shown.epoch;
-	/*
-	 * f->lost means that UTC is configured, but no longer available. A
+	/* f->lost means that UTC is configured, but no longer available. A
 	 * clock may also be SYNCED to a time other than UTC. Its sources then
-	 * have no UTC reference configured, so nothing was lost.
-	 */
+	 * have no UTC reference configured, so nothing was lost. */
 	f->lost = !is_utc && (f->lost || changed || f->sources_lost) &&
 		  f->shown.quality != TIMESYNC_SYNCED;
 	return changed;
 }
 
-/*
- * Returns true if the clock f->shown is behind a time that it showed before. On
+/* Returns true if the clock f->shown is behind a time that it showed before. On
  * a host that only follows the nodes, this is the only sign that the nodes have
  * restarted their time. `was` is the previous clock's reading at raw_ns.
  * `counted` means that this update already counts as a clock jump, so that no
- * check is needed.
- */
+ * check is needed. */
 static bool note_return(struct fallback *f, struct interval was, bool counted,
 			int64_t raw_ns)
 {
@@ -175,10 +160,8 @@ struct timesync_clock fallback_served(const struct fallback *f,
 
 	if (f->on)
 		cap_quality(&served);
-	/*
-	 * Add the jump counters of both clocks, so that a switch between the
-	 * clocks cannot hide a jump of the raw clock.
-	 */
+	/* Add the jump counters of both clocks, so that a switch between the
+	 * clocks cannot hide a jump of the raw clock. */
 	if (utc != NULL)
 		served.disruptions = timeline->disruptions + utc->disruptions;
 	return served;

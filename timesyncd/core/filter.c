@@ -1,8 +1,6 @@
-/*
- * Keeps the last time exchanges with one peer. The intersection of their
+/* Keeps the last time exchanges with one peer. The intersection of their
  * intervals bounds the peer's clock offset, and a statistical fit (corridor.h)
- * estimates it.
- */
+ * estimates it. */
 #include "timesyncd/core/filter.h"
 
 #include <math.h>
@@ -15,18 +13,14 @@
  * likely change of that difference after it was measured. */
 #define UNKNOWN_SPREAD_PPB  50000.0
 #define MEASURED_SPREAD_PPB 1000.0
-/*
- * The estimator for symmetric noise (smoother.h) is used only once it has this
- * many samples. It has no prior, so its first drifts are far off.
- */
+/* The estimator for symmetric noise (smoother.h) is used only once it has this
+ * many samples. It has no prior, so its first drifts are far off. */
 #define SMOOTHED_POINTS_LEAST 32u
 
-/*
- * Returns how many exchanges the estimator (corridor.h) keeps, if the filter
+/* Returns how many exchanges the estimator (corridor.h) keeps, if the filter
  * keeps `capacity` samples for its error bound. The estimator needs more,
  * because only the few exchanges without queueing delay decide its fit. Beyond
- * about 50, further ones add little, and each costs time in every fit.
- */
+ * about 50, further ones add little, and each costs time in every fit. */
 #define POINTS_FOR(capacity) MIN(5 * (capacity) - 2, (capacity) + 38)
 
 _Static_assert(POINTS_FOR(FILTER_HISTORY_MAX) <= CORRIDOR_POINTS, "they fit");
@@ -130,20 +124,16 @@ struct interval filter_interval_at(const struct filter *filter, int64_t raw_ns,
 	return all;
 }
 
-/*
- * Passes a sample to the estimators of offset and drift. corridor_add() gets
+/* Passes a sample to the estimators of offset and drift. corridor_add() gets
  * the one-way measurement of each direction, dated at the middle of the
- * exchange.
- */
+ * exchange. */
 static void measure(struct filter *filter, const struct exchange_sample *sample)
 {
 	int64_t half_ns = sample->delay_ns / 2;
-	/*
-	 * The estimator merges exchanges that lie within merge_ns, and keeps
+	/* The estimator merges exchanges that lie within merge_ns, and keeps
 	 * only their fastest packets. To tell which packet was fastest, it must
 	 * know the drift roughly. Until it does, a merge_ns of 1 turns merging
-	 * off.
-	 */
+	 * off. */
 	int64_t merge_ns =
 		filter->corridor.drift_sigma_ppb > 2 * UNKNOWN_SPREAD_PPB
 			? 1
@@ -159,11 +149,9 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 			     sample->offset_ns);
 }
 
-/*
- * Merges a sample into the last one of the same burst of requests. Both
+/* Merges a sample into the last one of the same burst of requests. Both
  * intervals contain the true offset, so their intersection does too. The
- * exchange with the smaller delay gives the estimate.
- */
+ * exchange with the smaller delay gives the estimate. */
 static void merge(struct exchange_sample *last,
 		  const struct exchange_sample *sample, struct rate_range rate)
 {
@@ -207,12 +195,10 @@ void filter_keep_newest(struct filter *filter)
 	rate_gauge_add(&filter->gauge, newest->at_ns, newest->proven, 0);
 }
 
-/*
- * Adds a sample to the measurement of the peer's rate, which narrows the range
+/* Adds a sample to the measurement of the peer's rate, which narrows the range
  * of possible rates. The stored samples may then contradict each other, because
  * a clock step was hidden by the wider range. In that case only this sample is
- * kept, and the rate is measured again.
- */
+ * kept, and the rate is measured again. */
 static void gauge_rate(struct filter *filter,
 		       const struct exchange_sample *sample, int64_t rho_ppb)
 {
@@ -221,13 +207,11 @@ static void gauge_rate(struct filter *filter,
 		filter_keep_newest(filter);
 }
 
-/*
- * Corrects the drift estimator (filter->corridor) by `mean`, the proven range
+/* Corrects the drift estimator (filter->corridor) by `mean`, the proven range
  * of the peer's rate. The estimator starts from an assumed range of drifts, its
  * prior. If the prior is only the default for an ordinary crystal, it is
  * widened until it reaches `mean`. If the estimated drift lies outside `mean`,
- * the estimator starts again from `mean`.
- */
+ * the estimator starts again from `mean`. */
 static void correct_prior(struct filter *filter, int64_t rho_ppb)
 {
 	struct rate_range mean = filter_mean_rate(filter);

@@ -1,8 +1,6 @@
-/*
- * Chooses the time sources of a follower, a host that keeps cluster time but is
+/* Chooses the time sources of a follower, a host that keeps cluster time but is
  * no node. It grades the possible sources (candidates), picks the best, and
- * adopts the time scale (epoch) that most of them use.
- */
+ * adopts the time scale (epoch) that most of them use. */
 #include "timesyncd/core/follower.h"
 
 #include <string.h>
@@ -12,19 +10,15 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/*
- * A time source is dropped only after it has been bad for this long. An
+/* A time source is dropped only after it has been bad for this long. An
  * election, or a restart of a host that the source itself follows, is over by
- * then.
- */
+ * then. */
 #define GRACE_NS (2 * NS_PER_SEC)
 #define SHUN_NS	 (60 * NS_PER_SEC)
-/*
- * Sources may state a lower epoch number (an older time leader's) than ours. We
+/* Sources may state a lower epoch number (an older time leader's) than ours. We
  * adopt it only after they have stated it for this long. A source that is
  * merely late catches up sooner. A cluster that was created anew keeps its
- * lower number.
- */
+ * lower number. */
 #define BEHIND_NS	 (10 * NS_PER_SEC)
 #define SOURCE_MISSES	 3
 #define FIRST_PROBES	 3
@@ -107,20 +101,16 @@ bool follower_heard(struct follower *f, uint32_t id,
 	if (c == NULL)
 		return false;
 	c->offer = *offer;
-	/*
-	 * A source states its tier: 1 for a node, and one more for each hop
+	/* A source states its tier: 1 for a node, and one more for each hop
 	 * from the nodes. Do not believe a source that claims to be a node.
 	 * Only our own configuration says which sources are nodes; they have
-	 * tag 0.
-	 */
+	 * tag 0. */
 	if (c->tag == 0)
 		c->offer.tier = FOLLOWER_NODE_TIER;
 	else if (offer->tier == FOLLOWER_NODE_TIER)
 		c->offer.tier++;
-	/*
-	 * Track the round trip. Queues only add delay, so a faster answer is
-	 * taken at once, and a slower one has only a quarter of the weight.
-	 */
+	/* Track the round trip. Queues only add delay, so a faster answer is
+	 * taken at once, and a slower one has only a quarter of the weight. */
 	if (c->heard == 0 || rtt_ns < c->rtt_ns)
 		c->rtt_ns = rtt_ns;
 	else
@@ -168,11 +158,9 @@ static enum follower_grade grade_now(const struct follower *f,
 	if (c->heard == 0 || raw_ns < c->shunned_until_ns ||
 	    is_below_us(f, offer))
 		return FOLLOWER_USELESS;
-	/*
-	 * A relay (a host that passes time on) does not choose another relay
+	/* A relay (a host that passes time on) does not choose another relay
 	 * that has no source (tier 0). Such relays would only follow one
-	 * another.
-	 */
+	 * another. */
 	if (offer->tier == 0 && f->config.tag != 0 && !c->chosen)
 		return FOLLOWER_USELESS;
 	if (offer->quality != TIMESYNC_SYNCED &&
@@ -184,10 +172,8 @@ static enum follower_grade grade_now(const struct follower *f,
 						 : FOLLOWER_HOLDOVER;
 }
 
-/*
- * Returns true once `holds` has been true for limit_ns without a break.
- * *since_ns keeps the raw time at which it became true.
- */
+/* Returns true once `holds` has been true for limit_ns without a break.
+ * *since_ns keeps the raw time at which it became true. */
 static bool has_lasted(int64_t *since_ns, bool holds, int64_t limit_ns,
 		       int64_t raw_ns)
 {
@@ -198,11 +184,9 @@ static bool has_lasted(int64_t *since_ns, bool holds, int64_t limit_ns,
 	return holds && raw_ns - *since_ns >= limit_ns;
 }
 
-/*
- * Returns true if the source contradicts our clock. A source may be in a later
+/* Returns true if the source contradicts our clock. A source may be in a later
  * epoch, that is, follow a newer leader. It then counts as wrong only while the
- * other sources keep us SYNCED in our epoch.
- */
+ * other sources keep us SYNCED in our epoch. */
 static bool is_wrong(const struct timesync *t, const struct peer *peer,
 		     int64_t raw_ns)
 {
@@ -230,12 +214,10 @@ static void regrade(struct follower *f, struct follower_candidate *c,
 		c->grade = grade;
 }
 
-/*
- * Decides whether sources of the less preferred ("second") kind are considered.
+/* Decides whether sources of the less preferred ("second") kind are considered.
  * That is so only while no source of the preferred kind gives time. A relay,
  * which passes time on to other hosts, prefers nodes. Any other follower
- * prefers relays.
- */
+ * prefers relays. */
 static void weigh_kinds(struct follower *f, int64_t raw_ns)
 {
 	bool listed = false, works = false;
@@ -262,13 +244,11 @@ static void weigh_kinds(struct follower *f, int64_t raw_ns)
 
 /* -- the choice ------------------------------------------------------------ */
 
-/*
- * Returns the main sort key for a possible source; less is better. Sources that
+/* Returns the main sort key for a possible source; less is better. Sources that
  * have a working source themselves come first. The next criterion depends on
  * this host. If it is a relay, which passes time on (config.tag != 0), it
  * prefers sources with fewer hops from the nodes. Otherwise it prefers relays
- * to nodes.
- */
+ * to nodes. */
 static uint32_t group_of(const struct follower *f,
 			 const struct follower_candidate *c)
 {
@@ -294,11 +274,9 @@ static int64_t cost_ns(const struct follower_candidate *c)
 	return c->chosen ? ns - ns / 8 - EQUAL_NS : ns;
 }
 
-/*
- * Returns the second sort key for a possible source; more is better. Being
+/* Returns the second sort key for a possible source; more is better. Being
  * SYNCED counts most, then being the node whose raw clock defines the time, and
- * then being in our site.
- */
+ * then being in our site. */
 static uint32_t merit_of(const struct follower *f, const struct timesync *t,
 			 const struct follower_candidate *c)
 {
@@ -360,11 +338,9 @@ static void rank(struct follower *f, const struct timesync *t,
 		choice->count--;
 }
 
-/*
- * Returns true if this host has no source yet, and must wait for more answers
+/* Returns true if this host has no source yet, and must wait for more answers
  * before it chooses. The first candidate that answers must not decide alone,
- * because it may lie.
- */
+ * because it may lie. */
 static bool is_premature(const struct follower *f, const struct choice *choice,
 			 uint32_t places)
 {
@@ -377,11 +353,9 @@ static bool is_premature(const struct follower *f, const struct choice *choice,
 	return false;
 }
 
-/*
- * Makes a test request (a probe) due at once for each candidate that answers.
+/* Makes a test request (a probe) due at once for each candidate that answers.
  * It is called after a source was lost, because what we know of the others may
- * be a minute old.
- */
+ * be a minute old. */
 static void probe_all(struct follower *f, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < f->count; i++) {
@@ -410,10 +384,8 @@ static bool tell_core(const struct follower *f, struct timesync *t)
 		if (f->candidates[i].chosen)
 			config.peers[config.peer_count++] = f->candidates[i].id;
 	timesync_configure(t, &config);
-	/*
-	 * Make the core redo its source selection at its next step, with the
-	 * new peers.
-	 */
+	/* Make the core redo its source selection at its next step, with the
+	 * new peers. */
 	t->refresh_ns = t->clock.asof_ns;
 	return true;
 }
@@ -467,12 +439,10 @@ static struct tally count_like(const struct follower *f,
 	return tally;
 }
 
-/*
- * Finds the epoch (the numbered time scale) that most sources use, puts it into
+/* Finds the epoch (the numbered time scale) that most sources use, puts it into
  * *event, and returns the counts of sources for it. The event's leader is set
  * only if most sources are nodes that name the same leader. Without a majority,
- * *event stays unchanged.
- */
+ * *event stays unchanged. */
 static struct tally find_majority(const struct follower *f,
 				  const struct timesync *t, int64_t raw_ns,
 				  struct timesync_event *event)
@@ -506,13 +476,11 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	*event = (struct timesync_event){.type = TIMESYNC_EV_EPOCH};
 	tally = find_majority(f, t, raw_ns, event);
 	earlier = tally.stating > 0 && event->epoch.epoch < t->epoch.number;
-	/*
-	 * Each time scale has an epoch number, and UTC has the highest.
+	/* Each time scale has an epoch number, and UTC has the highest.
 	 * Normally this host changes to a lower number only if its sources are
 	 * SYNCED. But sources that have lost UTC fall back to the cluster's own
 	 * time, and are never SYNCED. So while this host follows UTC, count
-	 * such sources as SYNCED too.
-	 */
+	 * such sources as SYNCED too. */
 	if (t->epoch.number == REFERENCE_EPOCH)
 		tally.synced = tally.stating;
 	settled = has_lasted(&f->behind_since_ns,
@@ -521,11 +489,9 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	if (tally.stating == 0 ||
 	    (earlier && !settled && t->clock.quality != TIMESYNC_UNSYNCED))
 		return false;
-	/*
-	 * A cluster that was created anew, or has changed its reference, has a
+	/* A cluster that was created anew, or has changed its reference, has a
 	 * lower epoch number than we do. The clock core accepts only higher
-	 * numbers, so reset ours.
-	 */
+	 * numbers, so reset ours. */
 	if (earlier)
 		t->epoch.number = 0;
 	return event->epoch.epoch != t->epoch.number ||

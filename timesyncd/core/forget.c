@@ -1,7 +1,5 @@
-/*
- * Drops the clock core's measurements when they have proved wrong, as after a
- * jump of our raw clock.
- */
+/* Drops the clock core's measurements when they have proved wrong, as after a
+ * jump of our raw clock. */
 #include "timesyncd/core/forget.h"
 
 #include "timesyncd/core/state.h"

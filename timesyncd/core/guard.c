@@ -1,8 +1,6 @@
-/*
- * Limits what an attacker can do by delaying time packets. It tracks each
+/* Limits what an attacker can do by delaying time packets. It tracks each
  * path's shortest recent round trip, and the sum of the clock corrections in
- * the last hour.
- */
+ * the last hour. */
 #include "timesyncd/core/guard.h"
 
 void guard_path_init(struct guard_path *path)
@@ -65,10 +63,8 @@ bool guard_doubt_watch(struct guard_doubt *doubt, int64_t delay_ns,
 	return true;
 }
 
-/*
- * Advances the ring of five-minute slots to the slot of raw_ns, and clears each
- * slot that it enters.
- */
+/* Advances the ring of five-minute slots to the slot of raw_ns, and clears each
+ * slot that it enters. */
 static void turn_to(struct guard_budget *budget, int64_t raw_ns)
 {
 	int64_t slot = raw_ns / GUARD_SLOT_NS;

@@ -30,11 +30,9 @@
 
 #include "common/units.h"
 
-/*
- * A path's shortest round trip is tracked in consecutive windows. A window ends
+/* A path's shortest round trip is tracked in consecutive windows. A window ends
  * once it has reached both this time and this number of exchanges. If a path is
- * slow for a whole window, that delay counts as normal.
- */
+ * slow for a whole window, that delay counts as normal. */
 #define GUARD_WINDOW_NS	   (300 * NS_PER_SEC)
 #define GUARD_WINDOW_COUNT 16u
 
@@ -65,60 +63,44 @@ bool guard_path_allows(const struct guard_path *path, int64_t delay_ns);
 bool guard_path_admits(struct guard_path *path, int64_t delay_ns,
 		       int64_t raw_ns);
 
-/*
- * A round trip that TCP measured is ignored after this time, because the
- * network path may have changed.
- */
+/* A round trip that TCP measured is ignored after this time, because the
+ * network path may have changed. */
 #define GUARD_TCP_AGE_MAX_NS (60 * NS_PER_SEC)
 
-/*
- * Returns by how much an attacker may have moved an estimate by delaying only
+/* Returns by how much an attacker may have moved an estimate by delaying only
  * the time packets. delay_ns is the round trip of those packets. tcp_rtt_ns is
  * TCP's least round trip to the same node, or 0 if that is unknown. The result
- * is 0 unless delay_ns is far longer than tcp_rtt_ns.
- */
+ * is 0 unless delay_ns is far longer than tcp_rtt_ns. */
 int64_t guard_doubt_ns(int64_t delay_ns, int64_t tcp_rtt_ns);
 
-/*
- * A delay attack on a path is suspected ("doubt") after this many time
+/* A delay attack on a path is suspected ("doubt") after this many time
  * exchanges in a row whose round trip is far longer than TCP's. The suspicion
- * ends after as many normal ones. A single slow packet means nothing.
- */
+ * ends after as many normal ones. A single slow packet means nothing. */
 #define GUARD_DOUBT_COUNT 4u
 
-/*
- * `on` is true while time packets on a path are suspiciously slower than TCP. A
- * zeroed struct means no suspicion.
- */
+/* `on` is true while time packets on a path are suspiciously slower than TCP. A
+ * zeroed struct means no suspicion. */
 struct guard_doubt {
 	bool on;
-	/*
-	 * The number of exchanges in a row whose round trip says that `on`
-	 * should have the opposite value.
-	 */
+	/* The number of exchanges in a row whose round trip says that `on`
+	 * should have the opposite value. */
 	uint32_t otherwise;
 };
 
-/*
- * Compares an exchange's round trip with TCP's; call it after each exchange.
+/* Compares an exchange's round trip with TCP's; call it after each exchange.
  * Returns true if doubt->on, the suspicion of a delay attack, changes with this
- * exchange.
- */
+ * exchange. */
 bool guard_doubt_watch(struct guard_doubt *doubt, int64_t delay_ns,
 		       int64_t tcp_rtt_ns);
 
-/*
- * The clock corrections of the last hour are summed in slots of five minutes.
+/* The clock corrections of the last hour are summed in slots of five minutes.
  * There is one slot more than an hour has, so the slots always cover the whole
- * last hour.
- */
+ * last hour. */
 #define GUARD_SLOT_NS (300 * NS_PER_SEC)
 #define GUARD_SLOTS   13u
 
-/*
- * By how much the clock was slewed in each slot of the last hour. All zero if
- * nothing was slewed.
- */
+/* By how much the clock was slewed in each slot of the last hour. All zero if
+ * nothing was slewed. */
 struct guard_budget {
 	int64_t spent_ns[GUARD_SLOTS];
 	/* The number of the newest slot: raw time / GUARD_SLOT_NS. */

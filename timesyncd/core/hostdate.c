@@ -1,7 +1,5 @@
-/*
- * Tracks how far this host's wall clock can be trusted to tell the date, and
- * advances the date that is saved for the next boot.
- */
+/* Tracks how far this host's wall clock can be trusted to tell the date, and
+ * advances the date that is saved for the next boot. */
 #include "timesyncd/core/hostdate.h"
 
 #include <stdlib.h>
@@ -36,11 +34,9 @@ void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
 	(void)hostdate_look(date, now);
 }
 
-/*
- * Records that somebody else has set the wall clock. The new time also replaces
+/* Records that somebody else has set the wall clock. The new time also replaces
  * the date that is saved for the next boot, because a wrong saved date may be
- * why the clock was set.
- */
+ * why the clock was set. */
 static void note_setting(struct hostdate_record *r, struct hostdate_now now)
 {
 	r->worth = EVIDENCE_SET;
@@ -61,12 +57,10 @@ int64_t hostdate_look(struct hostdate *date, struct hostdate_now now)
 	if (was_set)
 		note_setting(r, now);
 	date->follows &= !was_set;
-	/*
-	 * While this daemon corrects the wall clock, the host votes on the date
+	/* While this daemon corrects the wall clock, the host votes on the date
 	 * with raw time plus vote_offset_ns. Once the correction stops, the
 	 * host votes with its wall clock again. The reason is that the wall
-	 * clock advances during a suspend, and the raw clock does not.
-	 */
+	 * clock advances during a suspend, and the raw clock does not. */
 	if (!date->follows && r->worth == EVIDENCE_STEERED)
 		r->vote_offset_ns = 0;
 	if (date->follows && r->vote_offset_ns == 0)
@@ -101,11 +95,9 @@ int64_t hostdate_raise_ns(const struct hostdate *date)
 	const struct hostdate_record *r = &date->record;
 	const int64_t behind_ns = r->saved_ns - date->last.wall_ns;
 
-	/*
-	 * behind_ns is how far the wall clock is behind the saved date. Up to
+	/* behind_ns is how far the wall clock is behind the saved date. Up to
 	 * EVIDENCE_SAME_NS is ignored, because the hardware clock counts only
-	 * whole seconds.
-	 */
+	 * whole seconds. */
 	return r->worth <= EVIDENCE_BOOTED && r->vote_offset_ns == 0 &&
 			       behind_ns > EVIDENCE_SAME_NS
 		       ? behind_ns

@@ -1,5 +1,4 @@
-/*
- * Tracks what has happened to this host's wall clock since the boot. From that
+/* Tracks what has happened to this host's wall clock since the boot. From that
  * follow the host's vote on the cluster's date, and the date to save for the
  * next boot. So does the clock's "worth": how far it can be trusted to tell the
  * date (common/evidence.h). "Steering" means this daemon's own corrections of
@@ -28,36 +27,26 @@
 
 #include "common/evidence.h"
 
-/*
- * What is known about this host's wall clock. It is stored in a file, and so
- * outlives the daemon.
- */
+/* What is known about this host's wall clock. It is stored in a file, and so
+ * outlives the daemon. */
 struct hostdate_record {
 	/* boot_hash() of the boot that wrote the record; 0 if there is no
 	 * record. */
 	uint32_t boot;
 	enum evidence_worth worth;
 	int64_t booted_ns; /* the wall clock minus CLOCK_BOOTTIME */
-	/*
-	 * Raw time at which another program last stepped the wall clock; 0 if
-	 * none has.
-	 */
+	/* Raw time at which another program last stepped the wall clock; 0 if
+	 * none has. */
 	int64_t set_raw_ns;
-	/*
-	 * The host's vote on the cluster's date is raw time plus this offset.
+	/* The host's vote on the cluster's date is raw time plus this offset.
 	 * That keeps this daemon's own corrections of the wall clock out of the
-	 * vote. If it is 0, the vote is the wall clock.
-	 */
+	 * vote. If it is 0, the vote is the wall clock. */
 	int64_t vote_offset_ns;
-	/*
-	 * The date that an earlier boot had saved, as Unix time; 0 if there was
-	 * none.
-	 */
+	/* The date that an earlier boot had saved, as Unix time; 0 if there was
+	 * none. */
 	int64_t found_ns;
-	/*
-	 * The date to save for the next boot, as Unix time: one that has
-	 * certainly been reached. 0 if none is known.
-	 */
+	/* The date to save for the next boot, as Unix time: one that has
+	 * certainly been reached. 0 if none is known. */
 	int64_t saved_ns;
 };
 
@@ -69,24 +58,19 @@ struct hostdate_now {
 struct hostdate {
 	struct hostdate_record record;
 	struct hostdate_now last;
-	/*
-	 * True while this daemon corrects the wall clock. The caller sets it.
+	/* True while this daemon corrects the wall clock. The caller sets it.
 	 */
 	bool follows;
 };
 
-/*
- * `found` is the record that an earlier run of the daemon has saved, or all
- * zero. `boot` identifies the present boot.
- */
+/* `found` is the record that an earlier run of the daemon has saved, or all
+ * zero. `boot` identifies the present boot. */
 void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
 		   uint32_t boot, struct hostdate_now now);
 
-/*
- * Checks whether another program has stepped the wall clock since the last
+/* Checks whether another program has stepped the wall clock since the last
  * call. Returns that step in ns, or 0. Call it often, and before the other
- * functions.
- */
+ * functions. */
 int64_t hostdate_look(struct hostdate *date, struct hostdate_now now);
 
 /* Call when this daemon has stepped the clock. */
@@ -96,24 +80,18 @@ void hostdate_stepped(struct hostdate *date, int64_t by_ns);
  * daemon keeps it synchronised. */
 void hostdate_unsteered(struct hostdate *date, bool kept);
 
-/*
- * Returns the forward step in ns that would bring the wall clock up to the
- * saved date; 0 if no step is due.
- */
+/* Returns the forward step in ns that would bring the wall clock up to the
+ * saved date; 0 if no step is due. */
 int64_t hostdate_raise_ns(const struct hostdate *date);
 
-/*
- * Call when there is evidence that the true date is raw time plus offset_ns.
+/* Call when there is evidence that the true date is raw time plus offset_ns.
  * That date is then saved for the next boot. `ordered` means that the cluster
  * has just moved its date there on purpose. It then overrules a different date
- * to which somebody has set this host's clock.
- */
+ * to which somebody has set this host's clock. */
 void hostdate_settle(struct hostdate *date, int64_t offset_ns, bool ordered);
 
-/*
- * Call when this host has no source for the date. Its own wall clock then gives
- * the date to save for the next boot.
- */
+/* Call when this host has no source for the date. Its own wall clock then gives
+ * the date to save for the next boot. */
 void hostdate_alone(struct hostdate *date);
 
 struct evidence_clock hostdate_vote(const struct hostdate *date, int64_t raw_ns,

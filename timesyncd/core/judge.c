@@ -1,7 +1,5 @@
-/*
- * Selects the peers whose times agree, and publishes the clock that results
- * from them.
- */
+/* Selects the peers whose times agree, and publishes the clock that results
+ * from them. */
 #include "timesyncd/core/judge.h"
 
 #include <inttypes.h>
@@ -16,17 +14,13 @@
 #include "timesyncd/core/select.h"
 #include "timesyncd/core/vote.h"
 
-/*
- * The shared clock page is rewritten this often while a fast slew corrects a
+/* The shared clock page is rewritten this often while a fast slew corrects a
  * large error. The published error bound then grows as fast as the slew moves
- * the clock.
- */
+ * the clock. */
 #define CATCH_UP_REFRESH_NS (100 * NS_PER_MS)
-/*
- * A source counts as distant if its stated error plus its path's delay reaches
+/* A source counts as distant if its stated error plus its path's delay reaches
  * this. Such a source alone would nearly use up BOUND_USABLE_NS, the limit for
- * a usable error bound. So that limit is raised for it.
- */
+ * a usable error bound. So that limit is raised for it. */
 #define FAR_LEAST_NS (750 * NS_PER_MS)
 
 static int leader_index(const struct timesync *t, int64_t raw_ns)
@@ -111,10 +105,8 @@ static void name_voices(struct timesync *t, int64_t raw_ns,
 		bool agrees = (agreeing_mask >> i & 1) != 0;
 		bool lies = voices[i].heard && !agrees;
 
-		/*
-		 * Log a new falseticker, unless our own raw clock has jumped:
-		 * we then cannot tell which peers are wrong.
-		 */
+		/* Log a new falseticker, unless our own raw clock has jumped:
+		 * we then cannot tell which peers are wrong. */
 		if (lies && !t->disrupted && state_is_news(t, raw_ns, peer) &&
 		    peer->why != falseticker)
 			story(&t->config.story,
@@ -154,11 +146,9 @@ static void name_denied(struct timesync *t, int denied)
 		t->peers[denied].why = contradicted;
 }
 
-/*
- * An external reference may be asked only at a certain minimum interval. Extend
+/* An external reference may be asked only at a certain minimum interval. Extend
  * patience_ns, the time for which its last answer counts, well beyond that
- * interval. Silence between two requests says nothing about the reference.
- */
+ * interval. Silence between two requests says nothing about the reference. */
 static void allow_for_gaps(struct timesync *t)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -181,11 +171,9 @@ static const char *why_not_synced(const struct timesync *t, const char *few)
 		       : few;
 }
 
-/*
- * Returns the part of our error bound that is due to distant sources of UTC and
+/* Returns the part of our error bound that is due to distant sources of UTC and
  * their network paths; 0 if no source is distant. The limit for a usable bound
- * is raised by this much.
- */
+ * is raised by this much. */
 static int64_t far_ns(const struct timesync *t)
 {
 	bool by_references = state_keeps_utc(t) && t->utc.relay == 0;
@@ -284,11 +272,9 @@ static void follow(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-/*
- * Publishes the clock while this node's raw clock defines the cluster's time.
+/* Publishes the clock while this node's raw clock defines the cluster's time.
  * The other nodes' answers only show whether they agree with it. If a majority
- * contradicts our time, our own clock has jumped.
- */
+ * contradicts our time, our own clock has jumped. */
 static void carry(struct timesync *t, int64_t raw_ns)
 {
 	struct select_voice self, voices[TIMESYNC_PEERS_MAX];

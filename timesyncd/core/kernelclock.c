@@ -1,7 +1,5 @@
-/*
- * Derives the system clock's error from the status, maxerror and esterror that
- * common time daemons set in the kernel.
- */
+/* Derives the system clock's error from the status, maxerror and esterror that
+ * common time daemons set in the kernel. */
 #include "timesyncd/core/kernelclock.h"
 
 #include <stdlib.h>
@@ -9,22 +7,18 @@
 /* Each second the kernel adds this to maxerror. */
 #define GROWTH_US 500
 
-/*
- * Returns true if the time daemon has stated no error. systemd-timesyncd sets
+/* Returns true if the time daemon has stated no error. systemd-timesyncd sets
  * maxerror and esterror to 0 whatever its error is, and the kernel then raises
- * maxerror by GROWTH_US each second.
- */
+ * maxerror by GROWTH_US each second. */
 static bool states_no_error(const struct timex *kernel)
 {
 	return kernel->esterror == 0 && kernel->maxerror % GROWTH_US == 0;
 }
 
-/*
- * Returns true if the clock is synchronised although STA_UNSYNC is set, as
+/* Returns true if the clock is synchronised although STA_UNSYNC is set, as
  * under chronyd without its directive rtcsync. That is assumed only if the
  * kernel's PLL and FLL are off, and TIME_ERROR has no other cause. ntpd uses
- * those loops, and sets a small maxerror before it has the time.
- */
+ * those loops, and sets a small maxerror before it has the time. */
 static bool lacks_only_rtcsync(const struct timex *kernel)
 {
 	const int others =
@@ -49,10 +43,8 @@ static const char *fault_of(int state, const struct timex *kernel)
 	return NULL;
 }
 
-/*
- * Returns the pending leap second. If adjtimex(2) returns TIME_ERROR, `state`
- * does not show it, but the flags in `status` do.
- */
+/* Returns the pending leap second. If adjtimex(2) returns TIME_ERROR, `state`
+ * does not show it, but the flags in `status` do. */
 static enum timesync_leap leap_of(int state, int status)
 {
 	if (state == TIME_INS || state == TIME_OOP ||

@@ -27,10 +27,8 @@ struct kernelclock {
 	const char *fault;
 	/* The largest error of CLOCK_REALTIME against UTC. */
 	int64_t error_ns;
-	/*
-	 * True if the host's time daemon states no error, so that error_ns is a
-	 * guess and not proven.
-	 */
+	/* True if the host's time daemon states no error, so that error_ns is a
+	 * guess and not proven. */
 	bool assumed;
 	enum timesync_leap leap;
 };

@@ -1,7 +1,5 @@
-/*
- * Decides when new keys must be fetched from an NTS server, and how long to
- * pause between attempts.
- */
+/* Decides when new keys must be fetched from an NTS server, and how long to
+ * pause between attempts. */
 #include "timesyncd/core/keyring.h"
 
 #include "timesyncd/core/ntp.h"
@@ -59,12 +57,10 @@ void keyring_fetched(struct keyring *ring, const struct keyring_keys *keys,
 	ring->fresh = true;
 }
 
-/*
- * If the certificate's validity period could not be checked when the keys were
+/* If the certificate's validity period could not be checked when the keys were
  * fetched (`undated`), checks the time in the packet against it. Returns false
  * if that time is outside the period. A kiss-of-death packet (stratum 0) has no
- * time, so it passes.
- */
+ * time, so it passes. */
 static bool fits_dates(const struct keyring_keys *keys, struct bytes packet)
 {
 	struct ntp_packet header;

@@ -24,11 +24,9 @@
 
 struct keyring_keys {
 	struct nts_session session;
-	/*
-	 * True if the certificate's validity period was not checked when the
+	/* True if the certificate's validity period was not checked when the
 	 * keys were fetched. The time in the server's answers must then lie
-	 * between not_before_s and not_after_s.
-	 */
+	 * between not_before_s and not_after_s. */
 	bool undated;
 	int64_t not_before_s, not_after_s;
 };
@@ -39,20 +37,15 @@ struct keyring {
 	/* When the keys were fetched. All instants here are raw times. */
 	int64_t fetched_ns;
 	bool fetching;
-	/*
-	 * The number of attempts to fetch keys. It is reset when newly fetched
-	 * keys get their first authentic answer.
-	 */
+	/* The number of attempts to fetch keys. It is reset when newly fetched
+	 * keys get their first authentic answer. */
 	uint32_t attempts;
 	int64_t attempted_ns, pause_ns;
 	bool fresh; /* the keys have not been seen to work yet */
-	/*
-	 * True if the server has rejected our cookie (an NTS NAK) since the
-	 * last authentic answer.
-	 */
+	/* True if the server has rejected our cookie (an NTS NAK) since the
+	 * last authentic answer. */
 	bool nak;
-	/*
-	 * True if the keys count as refused: the server has rejected our cookie
+	/* True if the keys count as refused: the server has rejected our cookie
 	 * (`nak`), and an exchange has then ended without an authentic answer.
 	 */
 	bool refused;
@@ -61,16 +54,12 @@ struct keyring {
 	const char *fault;
 };
 
-/*
- * Returns true if the keys are useless: the server has refused them, or no
- * cookie is left.
- */
+/* Returns true if the keys are useless: the server has refused them, or no
+ * cookie is left. */
 bool keyring_is_spent(const struct keyring *ring);
 
-/*
- * Returns the raw time at which new keys must be fetched; INT64_MAX while a
- * fetch is under way.
- */
+/* Returns the raw time at which new keys must be fetched; INT64_MAX while a
+ * fetch is under way. */
 int64_t keyring_due_ns(const struct keyring *ring);
 
 /* If this returns true, begin a fetch now, and report its end with
@@ -87,10 +76,8 @@ bool keyring_accepts(struct keyring *ring, const struct nts_cipher *cipher,
 /* Call when an exchange has ended without a usable answer. */
 void keyring_missed(struct keyring *ring);
 
-/*
- * Drops the keys, but keeps the pause before the next attempt to fetch new
- * ones.
- */
+/* Drops the keys, but keeps the pause before the next attempt to fetch new
+ * ones. */
 void keyring_forget(struct keyring *ring);
 
 #endif

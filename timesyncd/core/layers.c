@@ -1,8 +1,6 @@
-/*
- * A node with an external reference runs two instances of the clock core: one
+/* A node with an external reference runs two instances of the clock core: one
  * for the cluster's internal time (the timeline), and one for UTC. This file
- * routes events to them, and merges their requests.
- */
+ * routes events to them, and merges their requests. */
 #include "timesyncd/core/layers.h"
 
 #include <string.h>
@@ -15,11 +13,9 @@ static void tell_of_timeline(void *ctx, const char *text)
 {
 	const struct layers *layers = ctx;
 
-	/*
-	 * The core for the cluster's internal time calls that time "clock" in
+	/* The core for the cluster's internal time calls that time "clock" in
 	 * its log lines. Replace that word by "timeline". In the log, "clock"
-	 * must mean the clock that users read, which is UTC here.
-	 */
+	 * must mean the clock that users read, which is UTC here. */
 	if (strncmp(text, "clock ", 6) == 0)
 		story(&layers->story, "timeline %s", text + 6);
 	else
@@ -80,11 +76,9 @@ void layers_configure(struct layers *layers,
 
 /* -- events ---------------------------------------------------------------- */
 
-/*
- * Returns a copy of a peer's `clock` that states no time. An exchange with that
+/* Returns a copy of a peer's `clock` that states no time. An exchange with that
  * copy still measures the peer's raw clock, but says nothing about the
- * cluster's time or UTC.
- */
+ * cluster's time or UTC. */
 static struct timesync_clock without_claim(const struct timesync_clock *clock)
 {
 	return (struct timesync_clock){
@@ -107,11 +101,9 @@ static void split_clocks(const struct timesync_clock *server_utc,
 		*utc = without_claim(utc);
 }
 
-/*
- * Adapts two copies of one event: one for the core that keeps the cluster's
+/* Adapts two copies of one event: one for the core that keeps the cluster's
  * internal time (`timeline`), and one for the core that keeps UTC. A core that
- * the event does not concern gets a TICK instead, which renews its deadline.
- */
+ * the event does not concern gets a TICK instead, which renews its deadline. */
 static void route(const struct timesync_clock *server_utc,
 		  struct timesync_event *timeline, struct timesync_event *utc)
 {
@@ -147,11 +139,9 @@ static void route(const struct timesync_clock *server_utc,
 
 /* -- requests -------------------------------------------------------------- */
 
-/*
- * Makes the clock core `t` also wait for the answer to a request that the other
+/* Makes the clock core `t` also wait for the answer to a request that the other
  * core sends to peer `id`. Returns false if `t` already has a request to that
- * peer under way.
- */
+ * peer under way. */
 static bool await_too(struct timesync *t, uint32_t id, int64_t raw_ns)
 {
 	struct peer *peer = state_peer(t, id);
@@ -192,8 +182,7 @@ static struct timesync_event refusal_of(const struct timesync_event *reply)
 	};
 }
 
-/*
- * Steps layers->foreign. That instance of the clock core follows NTP servers
+/* Steps layers->foreign. That instance of the clock core follows NTP servers
  * that are other raftfs clusters without UTC. It sends no requests itself: it
  * gets the answers to the requests of layers->utc, and has the same settings.
  */

@@ -24,10 +24,8 @@
 struct layers {
 	struct timesync *timeline;
 	struct timesync *utc; /* NULL if there is no external reference */
-	/*
-	 * Follows NTP servers that are other raftfs clusters without UTC. NULL
-	 * until such a server answers.
-	 */
+	/* Follows NTP servers that are other raftfs clusters without UTC. NULL
+	 * until such a server answers. */
 	struct timesync *foreign;
 	struct story story;
 };
@@ -44,23 +42,19 @@ void layers_fini(struct layers *layers);
 void layers_configure(struct layers *layers,
 		      const struct timesync_config *config);
 
-/*
- * Gives one event to all instances of the clock core, and merges their effects.
+/* Gives one event to all instances of the clock core, and merges their effects.
  * effects->clock is the cluster's internal time (the timeline). A node's answer
  * may carry two clocks: the timeline in the event, and UTC in server_utc.
  * server_utc is NULL if the answer had only one clock. A node before 0.9.0
- * sends UTC in place of the timeline.
- */
+ * sends UTC in place of the timeline. */
 void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects);
 
-/*
- * `first` and `second` are two instances of the clock core that share their
+/* `first` and `second` are two instances of the clock core that share their
  * exchanges with peers. Call this after a step of `first`. It gives `event` to
  * `second`, and adds the resulting effects to *effects. If either instance
- * sends a request, both then wait for the answer.
- */
+ * sends a request, both then wait for the answer. */
 void layers_step_second(struct timesync *first, struct timesync *second,
 			const struct timesync_event *event,
 			struct timesync_effects *effects);

@@ -1,14 +1,11 @@
-/*
- * Computes when a leap second can occur, and widens the error intervals of UTC
- * in the seconds around it.
- */
+/* Computes when a leap second can occur, and widens the error intervals of UTC
+ * in the seconds around it. */
 #include "timesyncd/core/leap.h"
 
 #include "common/units.h"
 
 #define DAY_NS (86400 * NS_PER_SEC)
-/*
- * Times relative to the midnight of a leap second. From LEAD_IN_NS, the
+/* Times relative to the midnight of a leap second. From LEAD_IN_NS, the
  * published time is slewed by half of the leap. From BEGIN_NS to END_NS (the
  * window), error intervals cover the time both with and without the leap.
  *

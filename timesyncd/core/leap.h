@@ -25,18 +25,14 @@
 
 /* All zero if no leap second is known. */
 struct leap {
-	/*
-	 * The kind of leap second that is announced. It is cleared a few
-	 * seconds before the leap, when leap_open() succeeds.
-	 */
+	/* The kind of leap second that is announced. It is cleared a few
+	 * seconds before the leap, when leap_open() succeeds. */
 	enum timesync_leap armed;
 	/* The midnight of that leap second, in UTC. */
 	int64_t midnight_ns;
-	/*
-	 * The step of Unix time at the last leap second; 0 if there was none.
+	/* The step of Unix time at the last leap second; 0 if there was none.
 	 * begin_ns and end_ns are the raw times that limit the "window", the
-	 * few seconds around that leap second.
-	 */
+	 * few seconds around that leap second. */
 	int64_t step_ns;
 	int64_t begin_ns, end_ns;
 	bool open;
@@ -47,19 +43,15 @@ struct leap {
  * have announced false ones for other days. */
 int64_t leap_midnight_ns(int64_t utc_ns);
 
-/*
- * How near the published time line_ns is to a midnight at which a leap second
+/* How near the published time line_ns is to a midnight at which a leap second
  * may occur. leap_phase_at() uses only the calendar, with a margin, so usually
- * no leap second really occurs.
- */
+ * no leap second really occurs. */
 enum leap_phase {
 	LEAP_FAR,
 	/* The published time may be smeared, and so differ from UTC. */
 	LEAP_NEAR,
-	/*
-	 * As for LEAP_NEAR. Also, the error bound may be widened to cover the
-	 * time both with and without the leap second.
-	 */
+	/* As for LEAP_NEAR. Also, the error bound may be widened to cover the
+	 * time both with and without the leap second. */
 	LEAP_WINDOW,
 };
 enum leap_phase leap_phase_at(int64_t line_ns);

@@ -166,12 +166,10 @@ static const char *fault_of(struct standing standing)
 	return NULL;
 }
 
-/*
- * Returns the server of the pool `entry` that should be replaced; NULL if there
+/* Returns the server of the pool `entry` that should be replaced; NULL if there
  * is none. The candidates are the faulty servers that agree with the fewest
  * other servers. A candidate counts only after LINEUP_STRIKES bad answers in a
- * row. The candidate with the largest error is chosen.
- */
+ * row. The candidate with the largest error is chosen. */
 static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
 {
 	struct lineup_seat *worst = NULL;
@@ -310,11 +308,9 @@ static uint32_t seats_to_fill(const struct lineup *lineup)
 	return MIN(wanted, LINEUP_SEATS);
 }
 
-/*
- * Marks the configured server names beyond the limit max_seats as spares. A
+/* Marks the configured server names beyond the limit max_seats as spares. A
  * spare is not used until it replaces a dead server. Names that are already in
- * use are counted first, then the other names in their order.
- */
+ * use are counted first, then the other names in their order. */
 static void choose_spares(struct lineup *lineup, bool nts)
 {
 	uint32_t count = 0;
@@ -618,12 +614,10 @@ static bool offers_all_living(const struct lineup *lineup, uint32_t entry,
 	return true;
 }
 
-/*
- * Handles a seat (the slot of one NTP server) whose server is unusable, if the
+/* Handles a seat (the slot of one NTP server) whose server is unusable, if the
  * DNS lookup offers no replacement. Normally the seat stays, and counts as a
  * server that does not answer. It is freed or moved only if the lookup shows
- * that the pool has become smaller.
- */
+ * that the pool has become smaller. */
 static void strand(struct lineup *lineup, struct lineup_seat *seat,
 		   const struct offer *offer)
 {
@@ -742,11 +736,9 @@ static bool all_have_answered(const struct lineup *lineup)
 	return true;
 }
 
-/*
- * Replaces an NTP server that gives no time by a spare one. Each new server
+/* Replaces an NTP server that gives no time by a spare one. Each new server
  * gets a burst of requests. So the pause between two replacements doubles until
- * all servers have answered.
- */
+ * all servers have answered. */
 bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns)
 {
 	struct lineup_seat *seat = find_failed(lineup);

@@ -45,10 +45,8 @@
 #define LINEUP_SHUNNED_MAX 8
 #define LINEUP_STRIKES	   3
 
-/*
- * A server of a pool counts as slow if its error is more than LINEUP_SLOW_NS
- * above three times the median error.
- */
+/* A server of a pool counts as slow if its error is more than LINEUP_SLOW_NS
+ * above three times the median error. */
 #define LINEUP_SLOW_NS (10 * NS_PER_MS)
 /* A server of a pool that was replaced as wrong or slow is not used again for
  * this long. */
@@ -132,20 +130,16 @@ struct lineup {
 		int64_t until_ns;
 	} banned[LINEUP_SHUNNED_MAX];
 	uint32_t banned_count;
-	/*
-	 * The possible rates of UTC against the raw clock. The servers' last
+	/* The possible rates of UTC against the raw clock. The servers' last
 	 * answers are extrapolated to one instant at these rates, so that they
-	 * can be compared. The caller sets this.
-	 */
+	 * can be compared. The caller sets this. */
 	struct rate_range rate;
 	/* The least and the most servers to use; 0 means no limit. The caller
 	 * sets both before lineup_configure(). */
 	uint32_t min_seats, max_seats;
-	/*
-	 * Configured names that are not in use take turns to replace dead
+	/* Configured names that are not in use take turns to replace dead
 	 * servers. This is the index in `entries` of the name whose turn was
-	 * last.
-	 */
+	 * last. */
 	uint32_t spare_turn;
 	int64_t spare_ns, spare_pause_ns;
 	struct story story;

@@ -6,11 +6,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/*
- * The drift that is allowed between the nodes' common time and a host's wall
+/* The drift that is allowed between the nodes' common time and a host's wall
  * clock. Standalone nodes can only step their time, not slew it. So such drift
- * causes a step only when it has added up to EVIDENCE_FAR_NS.
- */
+ * causes a step only when it has added up to EVIDENCE_FAR_NS. */
 #define DRIFT_PPB 200000
 /* The value of `origin` (the epoch in which the present date began) if that
  * epoch is not known. */
@@ -19,10 +17,8 @@
  * command has waited for a stalled node, and a later command may have replaced
  * it. */
 #define COMMAND_AGE_NS (2 * NS_PER_SEC)
-/*
- * Hosts that were stopped together have saved dates that differ by at most
- * this.
- */
+/* Hosts that were stopped together have saved dates that differ by at most
+ * this. */
 #define SAVED_APART_NS (3600 * NS_PER_SEC)
 
 static bool is_valid(int64_t date_ns)
@@ -61,10 +57,8 @@ static void learn_rank(struct meshdate *d, uint64_t epoch, uint32_t carrier)
 		    (d->known_epoch != epoch || b->origin >= d->origin))
 			learn(d, epoch, b->origin, b->rank);
 	}
-	/*
-	 * `carrier` is the node whose raw clock defines the common time. If it
-	 * runs an earlier release, it never moves the date.
-	 */
+	/* `carrier` is the node whose raw clock defines the common time. If it
+	 * runs an earlier release, it never moves the date. */
 	d->old_carrier = carrier < d->count && d->reports[carrier].is_old;
 	if (d->known_epoch != epoch && d->old_carrier)
 		learn(d, epoch, MAX(d->origin, ORIGIN_UNKNOWN), EVIDENCE_NONE);
@@ -228,8 +222,7 @@ static bool is_outvoted(const struct meshdate *d, uint32_t heard,
 	return earlier > d->count / 2;
 }
 
-/*
- * Sets t->evidence.past_ns, the earliest allowed date. Each host has saved a
+/* Sets t->evidence.past_ns, the earliest allowed date. Each host has saved a
  * date before its boot. The latest of these is taken, unless most hosts have
  * saved a far earlier date.
  *
@@ -292,12 +285,10 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	for (uint32_t i = 0; i < d->count; i++) {
 		const struct meshdate_report *r = report_of(d, heard, i);
 
-		/*
-		 * A wall clock that was steered to the cluster's time is
+		/* A wall clock that was steered to the cluster's time is
 		 * normally no evidence for the date, because it only copies
 		 * that time. But here the cluster's time is lost and starts
-		 * anew, so such a clock counts as independent evidence.
-		 */
+		 * anew, so such a clock counts as independent evidence. */
 		if (r != NULL)
 			t.clocks[i] = clock_at(
 				r->ballot.worth == EVIDENCE_STEERED
@@ -312,8 +303,7 @@ int64_t meshdate_first_ns(const struct meshdate *d, uint32_t heard,
 	return is_valid(guess_ns) ? guess_ns : wall_ns;
 }
 
-/*
- * Fills *t with the hosts' votes on the date, while the nodes have a common
+/* Fills *t with the hosts' votes on the date, while the nodes have a common
  * time (the timeline). Each vote is used as the sender's wall clock minus the
  * timeline, so a delay of the packet does not change it. A node of an earlier
  * release sends no vote. It counts as a clock that is steered to the timeline.
@@ -347,8 +337,7 @@ static enum evidence_rank rank_needed(const struct meshdate *d)
 	return MAX(d->rank, EVIDENCE_HOST);
 }
 
-/*
- * Returns the date nearest to now_ns that the verdict `v` allows. The result is
+/* Returns the date nearest to now_ns that the verdict `v` allows. The result is
  * normally not before v->floor_ns, the earliest allowed date.
  *
  * If the hosts' clocks vote for a date far before that floor, the vote is
@@ -370,8 +359,7 @@ static int64_t allowed_ns(const struct meshdate *d,
 	return is_valid(to_ns) ? to_ns : now_ns;
 }
 
-/*
- * If no wall clock has a usable date, the cluster starts from the latest date
+/* If no wall clock has a usable date, the cluster starts from the latest date
  * that a host has saved. That saved date may be wrong. While it is unconfirmed,
  * hosts that boot later can outvote it.
  *
@@ -407,10 +395,8 @@ static bool is_tied(const struct meshdate *d, uint32_t heard, int64_t now_ns)
 	return date.high_ns > units_add_sat(date.low_ns, EVIDENCE_FAR_NS);
 }
 
-/*
- * Returns true if the cluster's date now_ns has so much support that absent
- * hosts can no longer outvote it.
- */
+/* Returns true if the cluster's date now_ns has so much support that absent
+ * hosts can no longer outvote it. */
 static bool is_confirmed(const struct meshdate *d, uint32_t heard,
 			 const struct tally *t, enum evidence_rank rank,
 			 int64_t now_ns)
@@ -471,12 +457,10 @@ enum evidence_rank meshdate_judge(struct meshdate *d, uint32_t heard,
 			learn(d, d->known_epoch, d->origin, EVIDENCE_MAJORITY);
 		return EVIDENCE_NONE;
 	}
-	/*
-	 * The date must move. The first tally has widened each vote to allow
+	/* The date must move. The first tally has widened each vote to allow
 	 * for clock drift. Tally again with the exact votes. Otherwise the date
 	 * would move only to the edge of the widened votes, and would soon have
-	 * to move again.
-	 */
+	 * to move again. */
 	tally_running(d, heard, now_ns, false, &t);
 	verdict = evidence_weigh(&t.evidence);
 	*to_ns = allowed_ns(d, &verdict, from_ns);

@@ -18,11 +18,9 @@
  * seconds. The limit keeps a forged kiss from stopping our requests for long.
  */
 #define POLL_MAX 10
-/*
- * The NTP reference id with which we serve the cluster's own time, when the
+/* The NTP reference id with which we serve the cluster's own time, when the
  * cluster has no source of UTC. chronyd and ntpd use only 127.127.1.0 to
- * 127.127.1.3.
- */
+ * 127.127.1.3. */
 #define REFID_CLUSTER KISS(127, 127, 1, 10)
 /* Our answers put this tag into the fraction of the reference timestamp. The
  * low byte then encodes how much of our error bound the root dispersion leaves
@@ -137,12 +135,10 @@ int64_t ntp_unix_ns(uint64_t stamp)
 	       (int64_t)((rest * NS_PER_SEC + (UINT64_C(1) << 31)) >> 32);
 }
 
-/*
- * A raftfs server's root dispersion is smaller than its proven error bound, and
+/* A raftfs server's root dispersion is smaller than its proven error bound, and
  * `code` encodes the difference. Returns that difference in nanoseconds. The
  * code is an 8-bit floating-point number, from 1 us to 4026 s, in steps of an
- * eighth.
- */
+ * eighth. */
 static int64_t excess_ns(uint32_t code)
 {
 	return (int64_t)(8 + code % 8) * 125 << code / 8;
@@ -247,10 +243,8 @@ bool ntp_answer(const struct ntp_packet *question,
 		return false;
 	now = timesync_clock_at(&clock, transmit_raw_ns);
 
-	/*
-	 * An NTP client computes our error as root delay / 2 + root dispersion.
-	 * So split our error bound between these two fields.
-	 */
+	/* An NTP client computes our error as root delay / 2 + root dispersion.
+	 * So split our error bound between these two fields. */
 	bound_ns = (now.high_ns - now.low_ns + 1) / 2;
 	answer->leap = (uint8_t)clock.leap;
 	answer->stratum = identity->stratum;
@@ -360,13 +354,11 @@ static int64_t precision_ns(const struct ntp_packet *answer)
 	return (NS_PER_SEC >> -answer->precision) + 1;
 }
 
-/*
- * The server's timestamps T2 (request received) and T3 (answer sent) may each
+/* The server's timestamps T2 (request received) and T3 (answer sent) may each
  * be wrong by error_ns. To allow for that, this function makes T2 later and T3
  * earlier. T2 may then be after T3, which the clock core would refuse. In that
  * case T2 and our own sending time T1 both move back by the same amount. That
- * is safe, because the error bound uses only their difference.
- */
+ * is safe, because the error bound uses only their difference. */
 static void widen_stamps(struct timesync_exchange *exchange, int64_t error_ns)
 {
 	exchange->t2_ns += error_ns;

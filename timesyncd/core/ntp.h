@@ -62,8 +62,7 @@ struct ntp_identity {
 	uint8_t stratum; /* The stratum to state while the clock is usable. */
 	uint32_t refid;
 	int8_t precision;
-	/*
-	 * An extra error, which is added to the root dispersion of each answer.
+	/* An extra error, which is added to the root dispersion of each answer.
 	 */
 	int64_t dispersion_ns;
 };
@@ -72,8 +71,7 @@ struct ntp_identity {
  * version 1 to 4. */
 bool ntp_is_question(const struct ntp_packet *packet);
 
-/*
- * Builds the answer to a question that arrived at receive_raw_ns. The answer is
+/* Builds the answer to a question that arrived at receive_raw_ns. The answer is
  * about to leave at transmit_raw_ns. It carries the time of `clock`, and that
  * time's error as root delay and dispersion. The error is clock->stated_ns,
  * growing by 15 ppm, or the error bound if stated_ns is 0. If the clock has no
@@ -100,10 +98,8 @@ void ntp_question(uint64_t nonce, struct ntp_packet *question);
 
 enum ntp_verdict {
 	NTP_TAKEN,
-	/*
-	 * The next three verdicts do not prove that the server sent the packet,
-	 * so its real answer may still come.
-	 */
+	/* The next three verdicts do not prove that the server sent the packet,
+	 * so its real answer may still come. */
 	NTP_FOREIGN,   /* not an answer to our question */
 	NTP_MALFORMED, /* too short, or of another mode or version */
 	NTP_LATE,      /* the answer to a question that has timed out */
@@ -142,12 +138,10 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 			  int64_t base_ns,
 			  struct timesync_exchange *exchange);
 
-/*
- * A server asks us to slow down by a kiss of death RATE. This function returns
+/* A server asks us to slow down by a kiss of death RATE. This function returns
  * the new least time between requests; gap_ns is the old one. The result is
  * twice gap_ns, or the poll interval in `kiss` if that is longer. It is at most
- * 1024 s.
- */
+ * 1024 s. */
 int64_t ntp_slower_gap_ns(const struct ntp_packet *kiss, int64_t gap_ns);
 
 /* Returns true if the server takes its time from the host with own_refid.

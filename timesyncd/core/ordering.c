@@ -10,19 +10,15 @@
 /* The clock stays usable for this long after a majority of the nodes last
  * agreed with it. A planned change of leader takes less time. */
 #define CONFIRMED_NS NS_PER_SEC
-/*
- * The time may jump when the leader changes. A jump up to this size is hidden
+/* The time may jump when the leader changes. A jump up to this size is hidden
  * by widening the error interval. A larger jump is reported to readers as a
  * disruption instead. The reason is that some programs wait until the interval
- * has passed, and a wide interval would stall them.
- */
+ * has passed, and a wide interval would stall them. */
 #define JUMP_NS NS_PER_SEC
 
-/*
- * Returns true if this node leads, but no majority agrees with its clock. That
+/* Returns true if this node leads, but no majority agrees with its clock. That
  * can happen among standalone nodes without Raft. There a node leads while a
- * majority hears it, even if that majority follows another leader.
- */
+ * majority hears it, even if that majority follows another leader. */
 static bool leads_alone(const struct timesync *t)
 {
 	return t->epoch.leads && state_sources(t) < state_majority(t);
@@ -84,12 +80,10 @@ static void drop_ended(struct ordering *o, int64_t raw_ns)
 	o->earlier_count = kept;
 }
 
-/*
- * Call it when a new leader's clock, `next`, replaces o->newest. `next` must
+/* Call it when a new leader's clock, `next`, replaces o->newest. `next` must
  * have an error bound. Normally the old clock is kept in o->earlier. If the two
  * clocks are far apart, the function instead counts a jump, and forgets the
- * clocks of all earlier leaders.
- */
+ * clocks of all earlier leaders. */
 static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 			  int64_t raw_ns)
 {
@@ -114,12 +108,10 @@ static void retire_newest(struct ordering *o, const struct timesync_clock *next,
 		*last = hull(&old, last, raw_ns);
 }
 
-/*
- * Chooses the clock that readers get (o->shown) while `timeline`, the cluster's
+/* Chooses the clock that readers get (o->shown) while `timeline`, the cluster's
  * internal clock, has no error bound. Just after a change of leader, the new
  * leader's time may not be measured yet. Readers then keep the previous
- * leader's clock until it expires.
- */
+ * leader's clock until it expires. */
 static void show_without_bound(struct ordering *o,
 			       const struct timesync_clock *timeline,
 			       int64_t raw_ns)

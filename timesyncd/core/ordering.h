@@ -26,34 +26,26 @@
 /* All zero at first. */
 struct ordering {
 	struct timesync_clock shown;
-	/*
-	 * The last clock that was passed to ordering_show() and had an error
-	 * bound.
-	 */
+	/* The last clock that was passed to ordering_show() and had an error
+	 * bound. */
 	struct timesync_clock newest;
-	/*
-	 * For each earlier epoch (one leader's time scale), the last clock that
-	 * had an error bound. The oldest is first.
-	 */
+	/* For each earlier epoch (one leader's time scale), the last clock that
+	 * had an error bound. The oldest is first. */
 	struct timesync_clock earlier[ORDERING_EPOCHS];
 	uint32_t earlier_count;
 	/* Counts the epochs that began with a jump of the time. */
 	uint32_t jumps;
 };
 
-/*
- * Returns the published clock of `timeline`, the core instance that keeps the
- * cluster's internal time. The quality is UNSYNCED if no majority confirms that
- * clock.
- */
+/* Returns the clock that `timeline` has published. timesyncd has several struct
+ * timesync, and `timeline` is the one that keeps the cluster's internal time.
+ * The quality is UNSYNCED if no majority confirms that clock. */
 struct timesync_clock ordering_confirmed(const struct timesync *timeline);
 
-/*
- * Computes the clock that programs use to order events, stores it in
+/* Computes the clock that programs use to order events, stores it in
  * ordering->shown, and returns it. It is `timeline` with a wider error
  * interval, which also contains the times of recent earlier leaders (epochs).
- * `timeline` must be a result of ordering_confirmed().
- */
+ * `timeline` must be a result of ordering_confirmed(). */
 const struct timesync_clock *
 ordering_show(struct ordering *ordering, const struct timesync_clock *timeline,
 	      int64_t raw_ns);

@@ -6,12 +6,10 @@
 
 #include "timesyncd/core/refclock.h"
 
-/*
- * Returns the rate at which the error bound is assumed to grow between polls.
+/* Returns the rate at which the error bound is assumed to grow between polls.
  * Normally that is the published clock's growth_ppb. If our raw clock keeps
  * jumping, faster polling would not reveal its rate. The result is then
- * rho_ppb, the largest rate error of an ordinary clock.
- */
+ * rho_ppb, the largest rate error of an ordinary clock. */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->clock.growth_ppb == 0 ||
@@ -31,12 +29,10 @@ static int64_t wanted_ns(const struct timesync *t)
 		       : config->target_bound_ns;
 }
 
-/*
- * Returns true if the configured target for the error bound is so tight that
+/* Returns true if the configured target for the error bound is so tight that
  * `guide` must be polled more often than every PACE_WITNESS_NS. Uses the
  * shortest of the recent round trips, so that a brief queue does not change the
- * result.
- */
+ * result. */
 static bool is_tight(const struct timesync *t, const struct peer *guide)
 {
 	return schedule_fast_ns(guard_path_floor_ns(&guide->path) / 2,
@@ -44,12 +40,10 @@ static bool is_tight(const struct timesync *t, const struct peer *guide)
 				t->config.target_bound_ns) < PACE_WITNESS_NS;
 }
 
-/*
- * Returns the interval for fast polling of the time master, the peer from which
+/* Returns the interval for fast polling of the time master, the peer from which
  * our error bound comes. The interval depends on the bound that we have now,
  * not on the last round trip. A slow answer does not narrow the bound, so
- * another request follows it soon.
- */
+ * another request follows it soon. */
 static int64_t fast_interval_ns(const struct timesync *t)
 {
 	return schedule_fast_ns(t->clock.part_delay_ns +
@@ -57,12 +51,10 @@ static int64_t fast_interval_ns(const struct timesync *t)
 				growth_ppb(t), wanted_ns(t));
 }
 
-/*
- * If this node takes UTC from another node (a relay), this shortens the
+/* If this node takes UTC from another node (a relay), this shortens the
  * interval at which the relay is polled. The relay's time changes whenever one
  * of its references answers, even if its error bound is wide. So the interval
- * ignores that bound, and depends on the round trip to the relay.
- */
+ * ignores that bound, and depends on the round trip to the relay. */
 static void pace_relay(struct timesync *t, struct peer *relay)
 {
 	t->steady_ns =
@@ -102,11 +94,9 @@ void pace_set(struct timesync *t, const struct peer *guide)
 	schedule_move(&t->peers[index].schedule, t->steady_ns);
 }
 
-/*
- * Returns true if the peer `id` is the time master, from which our error bound
+/* Returns true if the peer `id` is the time master, from which our error bound
  * comes. If our own raw clock defines the cluster's time, there is no master,
- * even if t->pace still names one.
- */
+ * even if t->pace still names one. */
 static bool is_master(const struct timesync *t, uint32_t id)
 {
 	return id == t->pace.master && !t->epoch.carried;
@@ -120,11 +110,9 @@ int64_t pace_interval_ns(const struct timesync *t, const struct peer *peer)
 		return MIN(PACE_REFCLOCK_NS, t->config.sync_interval_ns);
 	if (t->config.peer_poll_ns[peer - t->peers] > 0)
 		return t->config.peer_poll_ns[peer - t->peers];
-	/*
-	 * Each external reference is polled at an interval that fits its own
+	/* Each external reference is polled at an interval that fits its own
 	 * error. So a near reference is still polled often if the main source
-	 * is distant and has a wide error bound.
-	 */
+	 * is distant and has a wide error bound. */
 	if (t->config.peer_gap_ns[peer - t->peers] > 0 && peer->claim.valid)
 		return schedule_steady_ns(
 			witness->delay_ns / 2 + witness->dispersion_ns,

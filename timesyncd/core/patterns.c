@@ -23,11 +23,9 @@
 #define STRETCHES      4
 #define STRETCH_NS     NS_PER_SEC
 #define STRETCH_MOST_S 600.0
-/*
- * A delay of time packets counts as steady, and not as jitter, if many round
+/* A delay of time packets counts as steady, and not as jitter, if many round
  * trips are near the shortest one. The test takes SAMPLE_COUNT round trips, and
- * FLOOR_COUNT of them must be near.
- */
+ * FLOOR_COUNT of them must be near. */
 #define SAMPLE_COUNT 128
 #define FLOOR_COUNT  10
 

@@ -28,11 +28,9 @@ struct patterns {
 	/* The sample at which the current span of measurement began. Its at_ns
 	 * is 0 if there is none. */
 	struct exchange_sample mark;
-	/*
-	 * The drift is measured over consecutive time spans. This counts the
+	/* The drift is measured over consecutive time spans. This counts the
 	 * spans in a row that proved a drift beyond drift_threshold. The last
-	 * of them ended at `mark`.
-	 */
+	 * of them ended at `mark`. */
 	uint32_t beyond;
 	/* Our raw time at which the peer's rate began to wander (`restless`).
 	 */

@@ -62,8 +62,7 @@ static bool is_in_range(const struct peer *peer, int64_t raw_ns)
 	       clock->growth_ppb < PPB;
 }
 
-/*
- * Returns an interval for the offset that the peer's published clock has when
+/* Returns an interval for the offset that the peer's published clock has when
  * its answer arrives here. The answer left at t3_ns, and travelled for at most
  * elapsed_ns. Meanwhile the offset has drifted, and its error bound has grown.
  */
@@ -79,12 +78,10 @@ static struct interval clock_at_t4(const struct timesync_clock *clock,
 	int64_t half_ns =
 		clock->bound_ns + units_scale_ppb(age_ns, clock->growth_ppb);
 
-	/*
-	 * The leader's clock defines the cluster's time, so its drift and
+	/* The leader's clock defines the cluster's time, so its drift and
 	 * growth are 0, and it needs no margin. For other clocks, the elapsed
 	 * time is doubled, because the peer's raw clock may run faster than
-	 * ours.
-	 */
+	 * ours. */
 	if (pace_ppb != 0)
 		half_ns += units_scale_ppb(2 * elapsed_ns, pace_ppb) + 3;
 	return (struct interval){ middle_ns - half_ns, middle_ns + half_ns };
@@ -154,8 +151,7 @@ static void note_tcp(struct peer *peer,
 				   0;
 }
 
-/*
- * Returns true if this exchange may update the estimate of the peer's clock.
+/* Returns true if this exchange may update the estimate of the peer's clock.
  * The caller has checked that the exchange is no slower than usual.
  *
  * If the exchange is far slower than TCP, an attacker may be delaying time
@@ -346,10 +342,8 @@ enum peer_verdict peer_take_served(struct peer *peer,
 
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch, int64_t raw_ns)
 {
-	/*
-	 * Also require a recent answer. We ask at most max_peers peers, and a
-	 * peer that we no longer ask never becomes unreachable.
-	 */
+	/* Also require a recent answer. We ask at most max_peers peers, and a
+	 * peer that we no longer ask never becomes unreachable. */
 	return peer->claim.valid && peer->claim.epoch == epoch &&
 	       schedule_is_reachable(&peer->schedule) &&
 	       raw_ns - peer->heard_ns <= peer->schedule.patience_ns;

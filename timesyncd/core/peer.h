@@ -32,28 +32,22 @@
 struct peer_claim {
 	bool valid;
 	uint64_t epoch;
-	/*
-	 * True if the peer's raw clock defines the cluster's time in `epoch`,
-	 * so that the peer's time has no error.
-	 */
+	/* True if the peer's raw clock defines the cluster's time in `epoch`,
+	 * so that the peer's time has no error. */
 	bool exact;
 	struct bound_witness witness;
 };
 
 struct peer {
 	uint32_t id;
-	/*
-	 * The server_boot of the peer's last answer; 0 before the first answer.
-	 * It changes when the peer's raw clock may have restarted.
-	 */
+	/* The server_boot of the peer's last answer; 0 before the first answer.
+	 * It changes when the peer's raw clock may have restarted. */
 	uint64_t boot;
 	struct filter filter;
 	struct guard_path path;
 	struct schedule schedule;
-	/*
-	 * For a public NTP server, this decides when to ask, in place of
-	 * `schedule`.
-	 */
+	/* For a public NTP server, this decides when to ask, in place of
+	 * `schedule`. */
 	struct polling_server polling;
 	/* The number of requests in a row that brought no usable time. */
 	uint32_t misses;
@@ -75,16 +69,12 @@ struct peer {
 	struct patterns patterns;
 	/* The peer is among those that are asked at present (asking.h). */
 	bool chosen;
-	/*
-	 * Our raw time at which the peer last sent us a request; 0 if no
-	 * request is noted. The value may be up to a second too early.
-	 */
+	/* Our raw time at which the peer last sent us a request; 0 if no
+	 * request is noted. The value may be up to a second too early. */
 	int64_t asked_us_ns;
 	bool truechimer;
-	/*
-	 * If the peer is an external time reference: our raw time at which the
-	 * other sources last outvoted it. 0 while it is not outvoted.
-	 */
+	/* If the peer is an external time reference: our raw time at which the
+	 * other sources last outvoted it. 0 while it is not outvoted. */
 	int64_t outvoted_ns;
 	/* Static text that says why the peer's time is not used. */
 	const char *why;
@@ -101,31 +91,23 @@ struct peer {
 	 * estimate. */
 	uint64_t withheld;
 	int64_t delay_ns;   /* round trip of the last answer */
-	/*
-	 * A copy of the field server_hears in the peer's last answer. Among
+	/* A copy of the field server_hears in the peer's last answer. Among
 	 * other things, its bits say whether the peer's wall clock agrees with
-	 * the cluster's time (standing.h).
-	 */
+	 * the cluster's time (standing.h). */
 	uint32_t stance;
-	/*
-	 * An NTP server's timestamps have a limited precision. This is the part
-	 * of the round trip delay_ns that comes from that limit.
-	 */
+	/* An NTP server's timestamps have a limited precision. This is the part
+	 * of the round trip delay_ns that comes from that limit. */
 	int64_t coarse_ns;
 	/* TCP's least round trip at the last answer; 0 if it is unknown. */
 	int64_t tcp_rtt_ns;
 	/* How far the estimate may be off if an attacker delays only the time
 	 * packets; 0 if there is no sign of that (guard.h). */
 	int64_t doubt_ns;
-	/*
-	 * Tracks whether this peer's time packets take far longer than TCP's
-	 * packets do. That would suggest that an attacker delays them.
-	 */
+	/* Tracks whether this peer's time packets take far longer than TCP's
+	 * packets do. That would suggest that an attacker delays them. */
 	struct guard_doubt way;
-	/*
-	 * Counts the exchanges whose round trip was far longer than TCP's round
-	 * trip to the same peer.
-	 */
+	/* Counts the exchanges whose round trip was far longer than TCP's round
+	 * trip to the same peer. */
 	uint64_t doubted;
 };
 
@@ -140,16 +122,12 @@ enum peer_verdict {
 	/* The exchange is invalid or unusable, and was dropped. */
 	PEER_REFUSED,
 	PEER_TAKEN,
-	/*
-	 * The exchange was accepted. The peer has restarted or its clock was
-	 * disrupted, so earlier samples were dropped.
-	 */
+	/* The exchange was accepted. The peer has restarted or its clock was
+	 * disrupted, so earlier samples were dropped. */
 	PEER_RESTARTED,
-	/*
-	 * The exchange was accepted, but it contradicts the earlier samples, so
+	/* The exchange was accepted, but it contradicts the earlier samples, so
 	 * those were dropped. The output *held is the offset interval of the
-	 * earlier samples, and *met is that of the new sample.
-	 */
+	 * earlier samples, and *met is that of the new sample. */
 	PEER_CONTRADICTED,
 };
 
@@ -160,13 +138,11 @@ enum peer_verdict peer_take(struct peer *peer,
 			    int64_t trust_since_ns, int64_t raw_ns,
 			    struct interval *held, struct interval *met);
 
-/*
- * A peer may report later, and more exactly, when its last answer left (T3).
+/* A peer may report later, and more exactly, when its last answer left (T3).
  * This function processes that exchange again with the better T3, which narrows
  * the peer's interval and improves the estimate. Returns PEER_REFUSED if
  * `exchange` is not the last exchange, and otherwise PEER_TAKEN or
- * PEER_CONTRADICTED.
- */
+ * PEER_CONTRADICTED. */
 enum peer_verdict peer_refine(struct peer *peer,
 			      const struct timesync_exchange *exchange,
 			      const struct exchange_limits *limits,
@@ -191,10 +167,8 @@ bool peer_just_contradicted(const struct peer *peer, int64_t raw_ns);
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch,
 			int64_t raw_ns);
 
-/*
- * The first function returns the cluster's time according to this peer, as an
- * offset from our raw clock. The second returns that offset's drift.
- */
+/* The first function returns the cluster's time according to this peer, as an
+ * offset from our raw clock. The second returns that offset's drift. */
 int64_t peer_target_at(const struct peer *peer, int64_t raw_ns);
 double peer_target_drift_ppb(const struct peer *peer);
 

@@ -1,9 +1,7 @@
-/*
- * In a pledge, a node promises that a private clock, which never goes back,
+/* In a pledge, a node promises that a private clock, which never goes back,
  * stays between a lower and an upper limit for some seconds. This file makes
  * our pledges, converts those of other nodes to our raw clock, and finds the
- * interval that covers a majority of them.
- */
+ * interval that covers a majority of them. */
 #include "timesyncd/core/pledge.h"
 
 #include <sys/param.h>
@@ -12,12 +10,10 @@
 #include "timesyncd/core/state.h"
 #include "timesyncd/core/wallbound.h"
 
-/*
- * A node announces a lower and an upper limit for its clock (a pledge). The
+/* A node announces a lower and an upper limit for its clock (a pledge). The
  * lower limit runs slower than the wall clock's likely rate by this much, and
  * the upper limit faster. While the wall clock stays between the limits, the
- * node's next pledge need not be wider.
- */
+ * node's next pledge need not be wider. */
 #define SPREAD_PPB 250000
 /* How long a ClockBound client may keep using a bound that we wrote. The client
  * counts WALLBOUND_LIFE_NS on a clock that may be 10 % slow. */
@@ -144,13 +140,11 @@ static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 {
 	int64_t floor_ns = pledges->floor_ns;
 
-	/*
-	 * A pledge announces limits for our clock. When our raw clock last
+	/* A pledge announces limits for our clock. When our raw clock last
 	 * jumped, we forgot our pledges. dropped_ns is the highest time that
 	 * their lower limits can reach. Use that value only after those pledges
 	 * have expired. Earlier it lies in the future, and would widen the
-	 * intervals of all nodes by seconds.
-	 */
+	 * intervals of all nodes by seconds. */
 	if (raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns)
 		floor_ns = MAX(floor_ns, pledges->dropped_ns);
 	for (uint32_t i = 0; i < PLEDGE_KEPT; i++) {
@@ -180,8 +174,7 @@ static void meet(struct pledge *next, const struct pledge *old, int64_t raw_ns)
 			low_at(old, raw_ns) - high_at(next, raw_ns);
 }
 
-/*
- * Returns the latest time that the wall clocks of a majority of the nodes have
+/* Returns the latest time that the wall clocks of a majority of the nodes have
  * reached. The nodes report their wall clocks with their pledges (announced
  * clock limits). The result is negative until a majority has sent a report that
  * counts.
@@ -226,12 +219,10 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 	const int64_t most_ns = most_walls_ns(pledges, &next, timeline);
 
 	pledges->floor_ns = floor_at(pledges, raw_ns);
-	/*
-	 * Our announced lower limit must not exceed the time that most wall
+	/* Our announced lower limit must not exceed the time that most wall
 	 * clocks have reached. Otherwise a single wall clock that is ahead
 	 * would push all nodes ahead for good. The reason is that each lower
-	 * limit raises floor_ns on all nodes, and floor_ns never falls.
-	 */
+	 * limit raises floor_ns on all nodes, and floor_ns never falls. */
 	if (most_ns >= 0) {
 		next.offset.low_ns = MIN(wall_ns, most_ns) - raw_ns;
 		next.offset.high_ns = MAX(wall_ns, pledges->floor_ns) - raw_ns;

@@ -24,22 +24,18 @@
 #define PLEDGE_KEPT	64
 #define PLEDGE_BYTES	72u
 
-/*
- * A node's promise that a private clock, which never goes back, stays between
+/* A node's promise that a private clock, which never goes back, stays between
  * two limits until until_ns. At asof_ns the limits are the two ends of
  * `offset`. They then move at the two rates of `rate`. Instants, offsets and
- * rates refer to this host's raw clock.
- */
+ * rates refer to this host's raw clock. */
 struct pledge {
 	/* The id of the node that made the pledge; 0 in our own pledges. */
 	uint32_t node;
 	int64_t asof_ns, until_ns;
 	struct interval offset;
 	struct rate_range rate;
-	/*
-	 * The wall clock of the node that made the pledge, minus our raw clock.
-	 * This value is only a hint, and no part of the promise.
-	 */
+	/* The wall clock of the node that made the pledge, minus our raw clock.
+	 * This value is only a hint, and no part of the promise. */
 	int64_t wall_offset_ns;
 };
 
@@ -47,11 +43,9 @@ struct pledge {
  * measures that rate too, but may need a minute after the node's start, because
  * the leader polls its peers rarely. */
 struct pledge_gauge {
-	/*
-	 * The other node's raw time at its last pledge_restart(), as that node
+	/* The other node's raw time at its last pledge_restart(), as that node
 	 * has reported it. If the node reports another value, we begin to
-	 * measure its rate anew.
-	 */
+	 * measure its rate anew. */
 	int64_t started_raw_ns;
 	struct exchange_sample last;
 	struct rate_gauge rate;
@@ -60,18 +54,14 @@ struct pledge_gauge {
 /* To initialise it, set all to zero and call pledge_restart(). */
 struct pledges {
 	int64_t started_raw_ns;
-	/*
-	 * Each node promises (pledges) a lower and an upper limit for its
+	/* Each node promises (pledges) a lower and an upper limit for its
 	 * clock. This is the highest time that any node's lower limit is known
-	 * to have reached. Our next upper limit must not begin below it.
-	 */
+	 * to have reached. Our next upper limit must not begin below it. */
 	int64_t floor_ns;
-	/*
-	 * A pledge promises that a node's clock stays between a lower and an
+	/* A pledge promises that a node's clock stays between a lower and an
 	 * upper limit. This node drops its own pledges when its raw clock
 	 * jumps. This field is the highest time that the lower limits of the
-	 * dropped pledges can reach.
-	 */
+	 * dropped pledges can reach. */
 	int64_t dropped_ns;
 	struct pledge own[PLEDGE_KEPT];
 	uint32_t newest;

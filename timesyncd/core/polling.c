@@ -12,27 +12,21 @@
 /* The interval between rounds of requests is at most the time since the first
  * round, divided by this. So the interval grows gradually. */
 #define GROWTH_PARTS 8
-/*
- * The number of answers, from all public servers together, that should arrive
+/* The number of answers, from all public servers together, that should arrive
  * while a measurement stays useful. The polling interval follows from this.
  * ensemble_memory_s() gives that time: the time in which our clock wanders by
- * as much as the network's jitter.
- */
+ * as much as the network's jitter. */
 #define MEMORY_ANSWERS 4.0
-/*
- * If the network's jitter is below this, the servers are polled only once in
+/* If the network's jitter is below this, the servers are polled only once in
  * the time for which a measurement stays useful (ensemble_memory_s()). More
- * requests would gain only microseconds.
- */
+ * requests would gain only microseconds. */
 #define QUIET_JITTER_NS 10000.0
 /* A round is delayed at random by up to the interval divided by this, so that
  * hosts do not stay in step. */
 #define JITTER_PARTS 32
-/*
- * When the public servers prove this node's error bound wrong, the node puts a
+/* When the public servers prove this node's error bound wrong, the node puts a
  * warning into its requests to the other nodes. It does so for this long, so
- * that the warning also arrives if a request is lost and repeated.
- */
+ * that the warning also arrives if a request is lost and repeated. */
 #define WARNING_NS (3 * NS_PER_SEC)
 
 bool polling_is_public_address(const uint8_t *address, size_t bytes)
@@ -142,12 +136,10 @@ bool polling_warns(const struct timesync *t, int64_t raw_ns)
 	return raw_ns < t->polling.warns_until_ns;
 }
 
-/*
- * Handles a warning from the node that gives us UTC (the relay): its error
+/* Handles a warning from the node that gives us UTC (the relay): its error
  * bound was wrong. Drops the relay's last answer, and asks it again. This node
  * keeps its own last interval of UTC, because the fault may be in the relay's
- * clock.
- */
+ * clock. */
 bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 {
 	struct peer *relay = state_peer(t, id);
@@ -160,11 +152,9 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 	t->refresh_ns = raw_ns;
 	relay->claim.valid = false;
 	schedule_hurry(&relay->schedule, raw_ns);
-	/*
-	 * Normally a source may contradict our error bound (dispute.h) only if
+	/* Normally a source may contradict our error bound (dispute.h) only if
 	 * it has agreed with us before. A public server that has never answered
-	 * this node had no chance to agree, so treat it as if it had.
-	 */
+	 * this node had no chance to agree, so treat it as if it had. */
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		if (t->config.peer_public[i] && t->peers[i].heard_ns == 0)
 			t->peers[i].party.agreed = true;

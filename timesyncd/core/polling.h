@@ -57,10 +57,8 @@ struct polling_server {
 	/* Raw time at which the initial burst was last repeated; 0 if it never
 	 * was. */
 	int64_t restarted_ns;
-	/*
-	 * The least interval between requests, after the server has asked us to
-	 * slow down (kiss of death RATE); 0 if it has not.
-	 */
+	/* The least interval between requests, after the server has asked us to
+	 * slow down (kiss of death RATE); 0 if it has not. */
 	int64_t kissed_ns;
 	/* True if the next request is sent as soon as allowed, without waiting
 	 * for the next round of all servers. */
@@ -75,10 +73,8 @@ struct polling {
 	bool resting;
 	/* Raw time at which this node began to ask the public servers. */
 	int64_t since_ns;
-	/*
-	 * Raw time at which the last round of requests to the public servers
-	 * began.
-	 */
+	/* Raw time at which the last round of requests to the public servers
+	 * began. */
 	int64_t round_ns;
 	int64_t interval_ns; /* The time from round_ns to the next round. */
 	/* Raw time until which our requests warn the other nodes that our bound

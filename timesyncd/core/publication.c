@@ -15,21 +15,17 @@
 /* Two estimates that differ by more than this many standard deviations are not
  * combined, because noise does not explain the difference. */
 #define AGREE_SIGMAS 3.0
-/*
- * The least standard deviation that an estimate is given. Packet timestamps are
- * not more exact than this, even if a fit computes a smaller value.
- */
+/* The least standard deviation that an estimate is given. Packet timestamps are
+ * not more exact than this, even if a fit computes a smaller value. */
 #define SIGMA_LEAST_NS 50.0
 /* A reference is typically off by this fraction of its proven error, because
  * its path is asymmetric and its own sources err. No exchange can measure that
  * bias. */
 #define BIAS_OF_DISTANCE 0.1
-/*
- * Noise in the answers of public servers moves the estimate by up to
+/* Noise in the answers of public servers moves the estimate by up to
  * CALM_SIGMAS standard deviations. The published clock follows such a small
  * move slowly, over the time CALM_OF_MEMORY * ensemble_memory_s(). That
- * function returns for how long a measurement stays useful.
- */
+ * function returns for how long a measurement stays useful. */
 #define CALM_SIGMAS    4.0
 #define CALM_OF_MEMORY 0.125
 
@@ -92,8 +88,7 @@ static struct estimate estimate_by(const struct peer *peer, int64_t raw_ns)
 	};
 }
 
-/*
- * Returns the estimate of the time according to `peer`, which is not the peer
+/* Returns the estimate of the time according to `peer`, which is not the peer
  * that we mainly follow (`guide`). The peer changes its drift every second. So
  * its time is taken as of its last answer, and continued with the guide's
  * drift.
@@ -181,11 +176,9 @@ static struct estimate estimate_of_references(const struct timesync *t,
 			all[count++] = estimate_with_bias(&t->peers[i], raw_ns);
 	combined = publication_combine(all, count);
 	combined.sigma_ns = peer_target_doubt_ns(guide, raw_ns);
-	/*
-	 * An estimate that the filter has smoothed, as for a reference clock,
+	/* An estimate that the filter has smoothed, as for a reference clock,
 	 * has little noise. A slow slew towards it would only add lag. So set
-	 * its sigma to 0, which makes the clock slew fast.
-	 */
+	 * its sigma to 0, which makes the clock slew fast. */
 	if (filter_is_smoothed(&guide->filter))
 		combined.sigma_ns = 0;
 	return combined;
@@ -295,11 +288,9 @@ static int64_t clip_into(int64_t v_ns, struct interval within)
 	return v_ns > within.high_ns ? within.high_ns : v_ns;
 }
 
-/*
- * The option max_correction limits the clock's corrections in one hour. This
+/* The option max_correction limits the clock's corrections in one hour. This
  * function logs one line when that limit is reached, and one when it no longer
- * applies.
- */
+ * applies. */
 static void tell_budget(struct timesync *t, uint64_t held_back)
 {
 	bool spent = t->discipline.held_back != held_back;
@@ -361,13 +352,11 @@ static void fit_servers(struct timesync *t)
 			     AGREE_SIGMAS * guess->drift_sigma_ppb);
 }
 
-/*
- * Makes the published clock follow small changes of a public server's time
+/* Makes the published clock follow small changes of a public server's time
  * slowly. A fast slew after each answer would add noise to the rate of every
  * host. The slew pauses while the server does not answer. Other nodes copy our
  * published rate, slew included, and would otherwise keep that slew for as long
- * as they have no source.
- */
+ * as they have no source. */
 static void calm_line(struct timesync *t, const struct peer *guide)
 {
 	const struct ensemble_member *member = &guide->filter.member;
@@ -384,14 +373,12 @@ static void calm_line(struct timesync *t, const struct peer *guide)
 			guide->misses > 0 ? INFINITY : calm_s);
 }
 
-/*
- * Returns an interval that covers the times that our sources publish. It
+/* Returns an interval that covers the times that our sources publish. It
  * includes each agreeing source whose stratum is no higher than that of
  * `guide`, the peer that we mainly follow. The interval allows for our error in
  * measuring those times, but not for the sources' own error bounds. So a time
  * outside it certainly differs from all those sources, even if somebody delays
- * packets.
- */
+ * packets. */
 static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
 {
@@ -415,12 +402,10 @@ static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 	return span;
 }
 
-/*
- * Steers the published clock towards the time estimated from `guide`, the peer
+/* Steers the published clock towards the time estimated from `guide`, the peer
  * that we mainly follow, and from the peers that agree. The target always stays
  * inside the interval that is proven to contain the true time. If `guide` is
- * NULL, the clock keeps its drift.
- */
+ * NULL, the clock keeps its drift. */
 static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 {
 	struct discipline *d = &t->discipline;

@@ -31,10 +31,8 @@ const struct peer *publication_guide(const struct timesync *t, int leader,
  * disrupted, and otherwise UNSYNCED. `why` must be static text. */
 void publication_none(struct timesync *t, int64_t raw_ns, const char *why);
 
-/*
- * Publishes the clock of a node whose own raw clock defines the cluster's time.
- * That clock has no error by definition.
- */
+/* Publishes the clock of a node whose own raw clock defines the cluster's time.
+ * That clock has no error by definition. */
 void publication_carried(struct timesync *t, int64_t raw_ns);
 
 /* Publishes a clock whose bound comes from the proven interval t->truth. The

@@ -101,11 +101,9 @@ void queues_add(struct queues *queues, uint32_t number,
 		return;
 	}
 
-	/*
-	 * The queues count as `lopsided` if their ratio exceeds `times`. Once
+	/* The queues count as `lopsided` if their ratio exceeds `times`. Once
 	 * they do, the threshold is lower (half, on a logarithmic scale), so
-	 * that the result does not flap.
-	 */
+	 * that the result does not flap. */
 	double times = exp(BEYOND_CHANCE / (queues->lopsided ? 2 : 1) /
 			   sqrt(MIN(bends, QUEUES_POINTS)));
 	double ratio = queues->upper.mean_ns / queues->lower.mean_ns;
@@ -113,8 +111,7 @@ void queues_add(struct queues *queues, uint32_t number,
 	queues->lopsided = ratio > times || 1 / ratio > times;
 }
 
-/*
- * A packet's delay is modelled as a fixed part plus a time in queues. The fixed
+/* A packet's delay is modelled as a fixed part plus a time in queues. The fixed
  * part has a normal prior, and the time in queues is exponential. The posterior
  * of the fixed part is then a shifted normal distribution, cut off at z.
  *

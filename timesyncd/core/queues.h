@@ -1,5 +1,4 @@
-/*
- * Estimates the mean queueing delay of packets in each direction, without
+/* Estimates the mean queueing delay of packets in each direction, without
  * fitting a model of the clock.
  *
  * Round trips tell only the sum of both directions' delays. So each direction
@@ -32,10 +31,8 @@ struct queues_way {
 struct queues {
 	struct queues_way upper, lower;
 	uint32_t number; /* The number of the newest point, from 1 on. */
-	/*
-	 * True if the mean queueing delays of the two directions differ by more
-	 * than chance explains.
-	 */
+	/* True if the mean queueing delays of the two directions differ by more
+	 * than chance explains. */
 	bool lopsided;
 };
 
@@ -49,13 +46,11 @@ void queues_add(struct queues *queues, uint32_t number,
  * higher of the two middle values. */
 int64_t queues_median(const int64_t *values, uint32_t count);
 
-/*
- * The Bayesian update after one packet. The unknown is the "wall": the one-way
+/* The Bayesian update after one packet. The unknown is the "wall": the one-way
  * time that a packet would measure without queueing (corridor.h). Its prior is
  * normal with the mean 0, and all values are in sigmas of that prior. `excess`
  * is the one-way time that the packet measured. `queue` is the mean of the
- * exponential queueing delay.
- */
+ * exponential queueing delay. */
 struct queues_posterior {
 	double mean, variance; /* of the wall, after the packet */
 	/* How well the prior predicted the packet: the logarithm of the

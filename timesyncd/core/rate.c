@@ -5,17 +5,13 @@
 
 #include "common/units.h"
 
-/*
- * growth_ppb is how far a clock's present rate may differ from its mean rate.
+/* growth_ppb is how far a clock's present rate may differ from its mean rate.
  * The mean rate counts as measured exactly enough once its range is no wider
- * than growth_ppb / EXACT_PARTS.
- */
+ * than growth_ppb / EXACT_PARTS. */
 #define EXACT_PARTS 128
-/*
- * The mean rate is measured from an earlier sample, the mark. A mark of this
+/* The mean rate is measured from an earlier sample, the mark. A mark of this
  * age is replaced by a newer sample, because temperature changes a rate within
- * hours.
- */
+ * hours. */
 #define MARK_LIFE_NS (7200 * NS_PER_SEC)
 
 int64_t rate_nearest_ppb(struct rate_range range, int64_t ppb)

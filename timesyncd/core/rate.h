@@ -56,8 +56,7 @@ struct rate_range rate_clip(struct rate_range range, int64_t limit_ppb);
  * second. */
 struct rate_range rate_join(struct rate_range second, struct rate_range third);
 
-/*
- * Returns the range for a clock's present rate. That is the measured `mean`,
+/* Returns the range for a clock's present rate. That is the measured `mean`,
  * widened by growth_ppb.
  *
  * Leases assume that an ordinary clock may have any rate within plus or minus
@@ -78,13 +77,11 @@ struct rate_mark {
 	struct interval proven;
 };
 
-/*
- * Measures another clock's mean rate from the change of its offset. Each sample
+/* Measures another clock's mean rate from the change of its offset. Each sample
  * is an interval that is proven to contain the offset. The gauge keeps two
  * earlier samples, the marks, and compares the newest sample with one of them.
  * When the measurement is exact enough, the marks move on to newer samples, so
- * that the mean stays recent. All zero at the start.
- */
+ * that the mean stays recent. All zero at the start. */
 struct rate_gauge {
 	bool marked; /* If false, the next interval starts a new measurement. */
 	struct rate_mark older, newer;
@@ -93,11 +90,9 @@ struct rate_gauge {
 	int64_t mean_at_ns;
 };
 
-/*
- * Adds a sample: `proven` certainly contains the other clock's offset at
+/* Adds a sample: `proven` certainly contains the other clock's offset at
  * raw_ns. The gauge drops its oldest sample once the error of the measured rate
- * is far below growth_ppb.
- */
+ * is far below growth_ppb. */
 void rate_gauge_add(struct rate_gauge *gauge, int64_t raw_ns,
 		    struct interval proven, int64_t growth_ppb);
 

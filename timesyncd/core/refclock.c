@@ -17,11 +17,9 @@
 #define SOCK_MAGIC	  0x534f434b
 #define SOCK_LEAP_UNKNOWN 3
 
-/*
- * A PPS pulse tells only the fraction of a second, and our UTC clock supplies
+/* A PPS pulse tells only the fraction of a second, and our UTC clock supplies
  * the whole seconds. A pulse is used only if that clock's error bound plus the
- * pulse's own error is at most this.
- */
+ * pulse's own error is at most this. */
 #define PULSE_REACH_NS (400 * NS_PER_MS)
 
 /* The format of chrony's SOCK driver, in the host's byte order. In a datagram,
@@ -149,11 +147,9 @@ refclock_exchange(struct refclock_base *base,
 		  const struct refclock_reading *reading, int64_t now_ns,
 		  uint32_t rho_ppb)
 {
-	/*
-	 * The reading is turned into a simulated NTP exchange, whose last stamp
+	/* The reading is turned into a simulated NTP exchange, whose last stamp
 	 * (T4) must not be in the future. T4 is within error_ns of the reading.
-	 * half_ns allows for the drift of the two clocks in that time.
-	 */
+	 * half_ns allows for the drift of the two clocks in that time. */
 	int64_t t4_ns = MIN(now_ns, reading->raw_ns + reading->error_ns);
 	int64_t half_ns = reading->error_ns +
 			  units_scale_ppb(reading->error_ns, rho_ppb) + 1;

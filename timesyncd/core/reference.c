@@ -97,11 +97,9 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 	return chosen;
 }
 
-/*
- * Finds the time interval on which most voters agree. The voters are the
+/* Finds the time interval on which most voters agree. The voters are the
  * external time source voices[reference], and the nodes that have answered. In
- * the result, the external source has the index 0.
- */
+ * the result, the external source has the index 0. */
 static struct selection select_with_nodes(const struct select_voice *voices,
 					  const int64_t *gap_ns, uint32_t count,
 					  int reference)

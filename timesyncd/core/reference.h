@@ -23,10 +23,8 @@
 #include "common/units.h"
 #include "timesyncd/core/select.h"
 
-/*
- * The epoch number that marks a clock as UTC. Other epochs are Raft terms, or
- * numbers that standalone nodes choose; all of those are lower.
- */
+/* The epoch number that marks a clock as UTC. Other epochs are Raft terms, or
+ * numbers that standalone nodes choose; all of those are lower. */
 #define REFERENCE_EPOCH (UINT64_C(1) << 62)
 
 /* The peer ids of references are above those of nodes: first the host's clock,
@@ -50,35 +48,28 @@ static inline int reference_is_id(uint32_t id)
 /* The state of the references, apart from the times that they tell. All fields
  * but `least` have one bit for each peer index. */
 struct reference_roll {
-	/*
-	 * References that have no usable answer now, but have not yet missed
+	/* References that have no usable answer now, but have not yet missed
 	 * enough requests to count as silent. They count as votes against the
 	 * references that agree, so that the first answer to arrive does not
 	 * decide alone. This does not apply if one of the agreeing references
-	 * is in `trusted`.
-	 */
+	 * is in `trusted`. */
 	uint32_t awaited;
-	/*
-	 * References without an answer that always count as votes against those
+	/* References without an answer that always count as votes against those
 	 * that agree. There are two kinds. The first kind is not asked, because
 	 * another node asks it for us. The second kind has fallen silent, and
-	 * no other reference has answered since.
-	 */
+	 * no other reference has answered since. */
 	uint32_t resting;
 	/* References that have answered before, and are silent now. */
 	uint32_t lost;
 	/* References that agreed with the majority last time. */
 	uint32_t trusted;
-	/*
-	 * References that a majority has contradicted. They do not become the
-	 * majority when the other references fall silent.
-	 */
+	/* References that a majority has contradicted. They do not become the
+	 * majority when the other references fall silent. */
 	uint32_t outvoted;
 	uint32_t least;	   /* The least number of references that must agree. */
 };
 
-/*
- * Finds the interval on which a majority of the references agrees. Picks the
+/* Finds the interval on which a majority of the references agrees. Picks the
  * agreeing reference with the narrowest interval, stores the majority's
  * interval in its element of `voices`, and returns its index. Without a
  * majority, returns -1 and marks all references as not heard. gap_ns is
@@ -87,18 +78,15 @@ struct reference_roll {
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		     uint32_t count, const struct reference_roll *roll);
 
-/*
- * Checks the reference voices[chosen] against the nodes that have answered. The
+/* Checks the reference voices[chosen] against the nodes that have answered. The
  * reference must have answered too, and has one vote like a node. If most of
  * them agree on an interval that the reference contradicts, returns that
- * interval. Otherwise returns an empty interval.
- */
+ * interval. Otherwise returns an empty interval. */
 struct interval reference_opposition(const struct select_voice *voices,
 				     const int64_t *gap_ns, uint32_t count,
 				     int chosen);
 
-/*
- * Returns true if this host's wall clock, the reference voices[host], is not to
+/* Returns true if this host's wall clock, the reference voices[host], is not to
  * be believed. That voice must have `heard` set.
  *
  * Every other node follows the wall clock of its own host, so its answer has

@@ -5,11 +5,9 @@
 
 #include "common/units.h"
 
-/*
- * Up to this many breaks (jumps of a clock) do not mark the clock as
+/* Up to this many breaks (jumps of a clock) do not mark the clock as
  * unreliable. A single pause of the machine can cause three: this host detects
- * it, the peers' answers show it, and it may spoil the next measurement.
- */
+ * it, the peers' answers show it, and it may spoil the next measurement. */
 #define PARDONED    3
 #define DOUBLINGS   6
 #define QUIET_NS    (1500 * NS_PER_MS)

@@ -24,10 +24,8 @@ struct relapse {
 	int64_t last_ns; /* raw time of the last break */
 };
 
-/*
- * Records a jump of the clock (a break). Returns true at the break that marks
- * the clock as unreliable, so that the caller can log that once.
- */
+/* Records a jump of the clock (a break). Returns true at the break that marks
+ * the clock as unreliable, so that the caller can log that once. */
 bool relapse_note(struct relapse *relapse, int64_t raw_ns);
 
 /* Returns true if the clock keeps breaking, and has not yet run steadily for

@@ -17,10 +17,8 @@
 struct rival {
 	int64_t seen_ns;  /* the last sign of a rival */
 	int64_t until_ns; /* when the rival counts as gone */
-	/*
-	 * Like until_ns, but it ignores steps of the clock. Only the other
-	 * program's changes of the clock's rate extend it.
-	 */
+	/* Like until_ns, but it ignores steps of the clock. Only the other
+	 * program's changes of the clock's rate extend it. */
 	int64_t steered_until_ns;
 	/* When the clock was last stepped away from the time that we follow. */
 	int64_t stepped_ns;
@@ -36,11 +34,9 @@ bool rival_steered(struct rival *rival, int64_t raw_ns);
 bool rival_stepped(struct rival *rival, int64_t raw_ns, int64_t by_ns,
 		   int64_t ahead_ns);
 
-/*
- * Forgets the steps of the host's clock so far, so that they no longer suggest
+/* Forgets the steps of the host's clock so far, so that they no longer suggest
  * another time daemon. Call it when the cluster's time has jumped and all hosts
- * must step their clocks to follow it (standing.h).
- */
+ * must step their clocks to follow it (standing.h). */
 void rival_forget_steps(struct rival *rival);
 
 bool rival_is_active(const struct rival *rival, int64_t raw_ns);

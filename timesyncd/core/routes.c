@@ -13,11 +13,9 @@
 #define LATE_COST 8.0
 #define CUT_COST  12.0
 
-/*
- * The cheapest way to cut the first n round trips into runs, each of which
+/* The cheapest way to cut the first n round trips into runs, each of which
  * stands for one route. `first` is the index at which the last run begins, and
- * median_ns is that run's median.
- */
+ * median_ns is that run's median. */
 struct partition {
 	double cost;
 	uint32_t first;
@@ -53,8 +51,7 @@ static double cost_of_run(const int64_t *trips_ns, uint32_t count,
 void routes_find(const int64_t *trips_ns, uint32_t count, double jitter_ns,
 		 int64_t *usual_ns)
 {
-	/*
-	 * best[n] is the cheapest way to cut the first n round trips into runs.
+	/* best[n] is the cheapest way to cut the first n round trips into runs.
 	 */
 	struct partition best[ROUTES_TRIPS + 1] = {0};
 	int64_t sorted_ns[ROUTES_TRIPS] = {0};

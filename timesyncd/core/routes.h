@@ -1,5 +1,4 @@
-/*
- * Finds changes of the network route to one server, from the round-trip times.
+/* Finds changes of the network route to one server, from the round-trip times.
  *
  * A round trip does not depend on the offset between the clocks. So a wandering
  * clock can neither hide nor imitate a change. The series is divided into runs,
@@ -17,13 +16,11 @@
 
 #define ROUTES_TRIPS 64u
 
-/*
- * Finds the usual round trip of the route that each exchange took. trips_ns has
+/* Finds the usual round trip of the route that each exchange took. trips_ns has
  * up to ROUTES_TRIPS round-trip times, oldest first. jitter_ns is the mean
  * queueing delay in one direction. The round trips are divided into runs, one
  * for each route. usual_ns[i] becomes the median of the run that contains
- * trips_ns[i].
- */
+ * trips_ns[i]. */
 void routes_find(const int64_t *trips_ns, uint32_t count, double jitter_ns,
 		 int64_t *usual_ns);
 

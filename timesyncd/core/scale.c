@@ -9,22 +9,18 @@
 
 #include "timesyncd/core/bound.h"
 
-/*
- * Allowances for rounding. The shift, the offset from internal time to cluster
+/* Allowances for rounding. The shift, the offset from internal time to cluster
  * time, is a piecewise linear function with three segments. Each segment is
  * rounded to whole nanoseconds. ROUNDING_NS covers that error for the present
  * function and the one that replaces it. ROUNDING_PPB covers the product of two
- * rates.
- */
+ * rates. */
 #define ROUNDING_NS  8
 #define ROUNDING_PPB 2
-/*
- * A node that learns late of a new leader continues the old leader's time. That
+/* A node that learns late of a new leader continues the old leader's time. That
  * time may drift ahead of the new leader's time. The node removes the
  * difference gradually, by slewing, only if it is at most GAINED_MAX_NS. The
  * value is half of the widest usable error bound. A drift of 200 ppm gains this
- * much in 40 minutes.
- */
+ * much in 40 minutes. */
 #define GAINED_MAX_NS (500 * NS_PER_MS)
 /* The largest drift plus growth of the bound that a clock may have. The clock
  * page can store only rates below 50 %. */
@@ -91,10 +87,8 @@ bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
 
 /* --- one sample --- */
 
-/*
- * Returns a duration on the raw clock in which the cluster's internal time
- * (`timeline`) advances by at most stamps_ns.
- */
+/* Returns a duration on the raw clock in which the cluster's internal time
+ * (`timeline`) advances by at most stamps_ns. */
 static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 {
 	const int64_t fastest_ppb =
@@ -104,19 +98,16 @@ static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 	       units_scale_ppb(stamps_ns, MIN(fastest_ppb, PPB));
 }
 
-/*
- * `line` gives the offset from internal time to cluster time. Later log entries
+/* `line` gives the offset from internal time to cluster time. Later log entries
  * may change the rate of that offset only within a certain range, the line's
- * band. Returns how far rate_ppb is from the middle of that band.
- */
+ * band. Returns how far rate_ppb is from the middle of that band. */
 static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
 {
 	return llabs(rate_ppb -
 		     shiftline_band_ppb(line->rate_ppb[SHIFTLINE_BENDS]));
 }
 
-/*
- * Returns how far the rate of the shift may move away from its present value,
+/* Returns how far the rate of the shift may move away from its present value,
  * rate_ppb, while the published clock is valid. The shift is cluster time minus
  * the cluster's internal time (`timeline`).
  *
@@ -171,11 +162,9 @@ static struct timesync_clock rebase(const struct timesync_clock *timeline,
 	return clock;
 }
 
-/*
- * Turns *clock from the cluster's internal time into cluster time, by adding
+/* Turns *clock from the cluster's internal time into cluster time, by adding
  * the offset that held->line gives. Returns false if the sum is no valid time,
- * or if its rate is too large for the clock page.
- */
+ * or if its rate is too large for the clock page. */
 static bool add_shift(struct timesync_clock *clock,
 		      const struct shiftline_guarantee *held,
 		      struct interval stamp)
@@ -197,12 +186,10 @@ static bool add_shift(struct timesync_clock *clock,
 
 	if (time_ns <= 0 || time_ns > TIME_MAX_NS)
 		return false;
-	/*
-	 * held->line gives the offset to cluster time, but is guaranteed only
+	/* held->line gives the offset to cluster time, but is guaranteed only
 	 * up to until_ts_ns. That was unsure_ns ago. Since then, log entries
 	 * that we have not seen may have changed the offset's rate. Compute how
-	 * far the offset can have moved as a result.
-	 */
+	 * far the offset can have moved as a result. */
 	for (int i = 0; i <= SHIFTLINE_BENDS && unsure_ns > 0; i++)
 		if (i == SHIFTLINE_BENDS ||
 		    held->line.bend_ts_ns[i] > held->until_ts_ns)
@@ -302,11 +289,9 @@ static void show_shifted(struct scale *scale,
 		show_nothing(scale, timeline, raw_ns);
 }
 
-/*
- * Returns true if the guarantee says that cluster time always equals the
+/* Returns true if the guarantee says that cluster time always equals the
  * measured time, with no offset to add. That holds among standalone nodes, on a
- * follower that measures UTC, and under a leader of an earlier release.
- */
+ * follower that measures UTC, and under a leader of an earlier release. */
 static bool is_plain(const struct shiftline_guarantee *guarantee)
 {
 	return guarantee->line.serial == 0 &&

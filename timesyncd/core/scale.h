@@ -22,56 +22,44 @@
 #include "common/shiftline.h"
 #include "timesyncd/core/timesync.h"
 
-/*
- * A published clock stays valid for at least this time. So the clock in shared
- * memory does not expire if timesyncd updates it late.
- */
+/* A published clock stays valid for at least this time. So the clock in shared
+ * memory does not expire if timesyncd updates it late. */
 #define SCALE_LIFE_NS (8 * NS_PER_SEC)
 
 /* All zero at first. */
 struct scale {
 	struct shiftline_guarantee held;
-	/*
-	 * The disruption counter of the cluster's internal clock (the timeline)
-	 * at the time when `held` was stored.
-	 */
+	/* The disruption counter of the cluster's internal clock (the timeline)
+	 * at the time when `held` was stored. */
 	uint32_t held_disruptions;
 	struct timesync_clock shown;
-	/*
-	 * These three fields describe the inputs from which `shown` was
+	/* These three fields describe the inputs from which `shown` was
 	 * computed. The first two are the epoch and the disruption counter of
 	 * the cluster's internal clock (the timeline). Cluster time is that
-	 * clock plus an offset, and `steps` counts the jumps of that offset.
-	 */
+	 * clock plus an offset, and `steps` counts the jumps of that offset. */
 	uint64_t timeline_epoch;
 	uint32_t timeline_disruptions;
 	uint32_t steps;
-	/*
-	 * True while cluster time cannot be computed in a new epoch. The
+	/* True while cluster time cannot be computed in a new epoch. The
 	 * cluster's internal clock (the timeline) already has an error bound,
-	 * but its offset to cluster time is not known yet.
-	 */
+	 * but its offset to cluster time is not known yet. */
 	bool waiting;
 };
 
-/*
- * Cluster time is the internal clock `timeline` plus an offset. A guarantee
+/* Cluster time is the internal clock `timeline` plus an offset. A guarantee
  * states that offset, and until when it is certain. This function stores
  * `guarantee` in scale->held if it is for the epoch of `timeline`, and is newer
  * or lasts longer than the stored one. Returns true if cluster time must be
- * published again at once.
- */
+ * published again at once. */
 bool scale_learn(struct scale *scale, const struct timesync_clock *timeline,
 		 const struct shiftline_guarantee *guarantee);
 
-/*
- * Each time source sends a guarantee, which states the offset of cluster time
+/* Each time source sends a guarantee, which states the offset of cluster time
  * as a line that is certain until some time. One guarantee supports another if
  * it has the same line and lasts at least as long. This function sets *agreed
  * to the longest-lasting guarantee that more than half of `guarantees` support.
  * Returns false if there is none. So a minority of lying sources cannot move a
- * follower's time.
- */
+ * follower's time. */
 bool scale_agreed(const struct shiftline_guarantee *guarantees, uint32_t count,
 		  struct shiftline_guarantee *agreed);
 

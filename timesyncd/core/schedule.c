@@ -102,11 +102,9 @@ bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 
 bool schedule_is_reachable(const struct schedule *schedule)
 {
-	/*
-	 * `reach` has a bit for each recent request, which is set if it was
+	/* `reach` has a bit for each recent request, which is set if it was
 	 * answered. Test the last three finished requests. A request under way
-	 * already has its bit, still 0, so then test four bits.
-	 */
+	 * already has its bit, still 0, so then test four bits. */
 	return (schedule->reach & (schedule->outstanding ? 0x0f : 0x07)) != 0;
 }
 

@@ -78,22 +78,18 @@ bool schedule_timed_out(struct schedule *schedule, int64_t raw_ns,
 /* Returns true if one of the last three polls was answered. */
 bool schedule_is_reachable(const struct schedule *schedule);
 
-/*
- * Returns the longest polling interval that keeps the error bound within
+/* Returns the longest polling interval that keeps the error bound within
  * target_bound_ns. After an answer, the bound begins at fixed_ns (from round
  * trip and precision), and grows by growth_ppb. The interval always allows a
  * growth of a quarter of fixed_ns, even if the bound then exceeds the target.
  * The result is at least SCHEDULE_FASTEST_NS, but never more than
- * sync_interval_ns.
- */
+ * sync_interval_ns. */
 int64_t schedule_steady_ns(int64_t fixed_ns, int64_t growth_ppb,
 			   int64_t target_bound_ns, int64_t sync_interval_ns);
 
-/*
- * Returns a polling interval like schedule_steady_ns(), but for fast polling of
+/* Returns a polling interval like schedule_steady_ns(), but for fast polling of
  * the one peer that determines this node's error bound. The result is at least
- * SCHEDULE_GAP_NS, and has no upper limit.
- */
+ * SCHEDULE_GAP_NS, and has no upper limit. */
 int64_t schedule_fast_ns(int64_t fixed_ns, int64_t growth_ppb,
 			 int64_t target_bound_ns);
 

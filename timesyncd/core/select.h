@@ -35,10 +35,8 @@ enum select_verdict {
 	SELECT_NOTHING,	   /* there is no usable claim, not even our own */
 	/* The nodes' intervals agree, and the result is in `truth`. */
 	SELECT_AGREED,
-	/*
-	 * Too few peers confirm the time. The result is our own last interval,
-	 * extrapolated to now.
-	 */
+	/* Too few peers confirm the time. The result is our own last interval,
+	 * extrapolated to now. */
 	SELECT_ALONE,
 	/* The leader or a majority contradicts our own interval. */
 	SELECT_SELF_BROKE,

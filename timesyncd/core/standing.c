@@ -7,28 +7,22 @@
 
 #include "timesyncd/core/state.h"
 
-/*
- * Each answer of a node has bits that describe its wall clock (its "stance").
+/* Each answer of a node has bits that describe its wall clock (its "stance").
  * LATER and EARLIER say that this clock is ahead of or behind the cluster's
- * time. Earlier releases know only LATER.
- */
+ * time. Earlier releases know only LATER. */
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
 #define WORTH_SHIFT 17 /* three bits: enum evidence_worth plus 1 */
-/*
- * The node has lost its references, but its last estimate of UTC agrees with
- * the cluster's time.
- */
+/* The node has lost its references, but its last estimate of UTC agrees with
+ * the cluster's time. */
 #define HOLDS_UTC (1u << 20)
 /* The bits that are sent to followers. */
 #define GRADE_SHIFT 20 /* two bits: enum standing_grade */
 #define MOVED	    (1u << 22)
 #define UNSERVED    (1u << 23)
 
-/*
- * The cluster's time may deviate from its extrapolated value at this rate. A
- * larger deviation means a jump, or a bad oscillator.
- */
+/* The cluster's time may deviate from its extrapolated value at this rate. A
+ * larger deviation means a jump, or a bad oscillator. */
 #define APART_PPB 1000000
 
 static const struct aim_wait at_once = {0};
@@ -84,17 +78,14 @@ static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
 
 struct poll {
 	struct evidence_verdict verdict;
-	/*
-	 * True if some node's wall clock knows the date and agrees with the
-	 * cluster's time.
-	 */
+	/* True if some node's wall clock knows the date and agrees with the
+	 * cluster's time. */
 	bool supported;
 	bool lost;     /* Some clock has lost its date. */
 	bool complete; /* no node is absent */
 };
 
-/*
- * Polls the wall clocks of this node and of its peers, to judge whether the
+/* Polls the wall clocks of this node and of its peers, to judge whether the
  * cluster's date is right. `stance` has the bits that describe this node's wall
  * clock.
  *
@@ -140,11 +131,9 @@ static void grade_node(struct standing *s, const struct poll *poll,
 	const struct interval date = poll->verdict.date;
 	const bool is_narrow = date.low_ns >= time_ns - EVIDENCE_SAME_NS &&
 			       date.high_ns <= time_ns + EVIDENCE_SAME_NS;
-	/*
-	 * Standalone nodes confirm their common date once all hosts have voted
+	/* Standalone nodes confirm their common date once all hosts have voted
 	 * on it. facts->open says that the date is not confirmed. If that is
-	 * still so after all have voted, the vote is a tie.
-	 */
+	 * still so after all have voted, the vote is a tie. */
 	const bool is_tied = facts->open && poll->complete && !is_narrow &&
 			     interval_contains(date, time_ns);
 
@@ -180,13 +169,11 @@ static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
 		return own.worth == EVIDENCE_SET ? for_peers : at_once;
 	if (own_ns < poll.verdict.floor_ns)
 		return for_peers;
-	/*
-	 * Most wall clocks disagree with the cluster's time, so the cluster's
+	/* Most wall clocks disagree with the cluster's time, so the cluster's
 	 * time is expected to move to them. Do not correct this host's clock
 	 * meanwhile. The wait has a limit if this clock is within
 	 * EVIDENCE_FAR_NS of the cluster's time. A cluster with an external
-	 * reference would not move for so small a difference.
-	 */
+	 * reference would not move for so small a difference. */
 	if (!interval_contains(poll.verdict.date, time_ns))
 		return (struct aim_wait){
 			is_near ? STANDING_PATIENCE_NS : AIM_FOR_EVER,
@@ -232,11 +219,9 @@ static bool most_sources(const struct timesync *t, uint32_t mask,
 	return 2 * count_sources(t, mask, least) > count_sources(t, 0, 0);
 }
 
-/*
- * Sets s->grade, which says how certain the cluster's date is, on a host that
+/* Sets s->grade, which says how certain the cluster's date is, on a host that
  * is no node. The host takes the grade that most of its agreeing sources state.
- * If no source agrees, as in holdover, the last grade stays.
- */
+ * If no source agrees, as in holdover, the last grade stays. */
 static void grade_follower(struct standing *s, const struct timesync *t)
 {
 	const uint32_t count = count_sources(t, 0, 0);
@@ -277,8 +262,7 @@ static bool has_jumped(const struct timesync_clock *was,
 		       EVIDENCE_SAME_NS + units_scale_ppb(gap_ns, APART_PPB);
 }
 
-/*
- * Returns true if the cluster has moved its date on purpose. All hosts must
+/* Returns true if the cluster has moved its date on purpose. All hosts must
  * then follow the jump.
  *
  * Each deliberate move raises the counter facts->steps. A cold start also makes
@@ -365,23 +349,19 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	const int64_t time_ns = now.raw_ns + offset_ns;
 	struct evidence_clock own;
 
-	/*
-	 * If the previous update found the cluster's date confirmed, store that
+	/* If the previous update found the cluster's date confirmed, store that
 	 * date in `date` now. The delay lets the code that steers the host's
-	 * clock accept or refuse the date first.
-	 */
+	 * clock accept or refuse the date first. */
 	if (s->backed_ns != 0 && aim->kind != AIM_NONE &&
 	    (date->follows || !facts->steers))
 		hostdate_settle(date, s->backed_ns, false);
 	own = own_clock(date, facts);
 	s->backed_ns = 0;
 	aim->wait = at_once;
-	/*
-	 * aim->breaks counts the jumps of this host's raw clock, and normally
+	/* aim->breaks counts the jumps of this host's raw clock, and normally
 	 * so does t->disruptions. The exception is a host that is no node and
 	 * gets UTC from its sources. There t->disruptions also counts jumps of
-	 * the sources' UTC, so it is not copied.
-	 */
+	 * the sources' UTC, so it is not copied. */
 	if (!t->config.follows || is_own_time(aim))
 		aim->breaks = t->disruptions;
 	if (aim->kind == AIM_NONE) {
@@ -393,13 +373,11 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	} else if (note_move(s, aim, t, facts)) {
 		s->confirmed = true;
 		date->follows = facts->steers;
-		/*
-		 * The cluster's date has moved. If somebody has set this host's
+		/* The cluster's date has moved. If somebody has set this host's
 		 * clock by hand, the host still votes for the date that was
 		 * set, because other hosts may be set soon too. It gives up
 		 * that vote only if an administrator has given the cluster its
-		 * date (facts->word).
-		 */
+		 * date (facts->word). */
 		hostdate_settle(date, offset_ns,
 				facts->word != SHIFTLINE_WORD_NONE);
 		own = own_clock(date, facts);

@@ -32,15 +32,12 @@ enum standing_grade {
 	STANDING_BACKED = 0,
 	/* The hosts' clocks differ, or too few are heard. */
 	STANDING_OPEN = 1,
-	/*
-	 * The cluster's date is unsupported, in one of two ways. Either no
+	/* The cluster's date is unsupported, in one of two ways. Either no
 	 * host's wall clock agrees with it, and it only continues a date that
 	 * was saved before the boot. Or the hosts' clocks are split evenly
-	 * between two dates.
-	 */
+	 * between two dates. */
 	STANDING_DATELESS = 2,
-	/*
-	 * This grade occurs only on a host that is not a node. It means that
+	/* This grade occurs only on a host that is not a node. It means that
 	 * none of the host's time sources would serve this time to NTP clients.
 	 */
 	STANDING_UNSERVED = 3,
@@ -57,24 +54,18 @@ struct standing_facts {
 	/* The cluster's own time while users read it in place of lost UTC;
 	 * otherwise NULL. */
 	const struct timesync_clock *fallback;
-	/*
-	 * True if the time leader has changed, but this host still continues
-	 * the previous leader's time.
-	 */
+	/* True if the time leader has changed, but this host still continues
+	 * the previous leader's time. */
 	bool is_old;
 	bool meshed;
-	/*
-	 * True while standalone nodes have not confirmed their date, so that
-	 * absent hosts may still outvote it.
-	 */
+	/* True while standalone nodes have not confirmed their date, so that
+	 * absent hosts may still outvote it. */
 	bool open;
 	/* True if the option follow_wall_clock is off, so that this host's
 	 * clock has no vote on the date. */
 	bool abstains;
-	/*
-	 * True if this daemon steers the host's clock, even if a correction is
-	 * delayed at present.
-	 */
+	/* True if this daemon steers the host's clock, even if a correction is
+	 * delayed at present. */
 	bool steers;
 };
 
@@ -85,26 +76,20 @@ struct standing {
 	 * has contradicted it since. */
 	bool confirmed;
 	uint32_t stance;
-	/*
-	 * The cluster's time minus raw time at the last update, if the grade
-	 * was STANDING_BACKED then; otherwise 0.
-	 */
+	/* The cluster's time minus raw time at the last update, if the grade
+	 * was STANDING_BACKED then; otherwise 0. */
 	int64_t backed_ns;
 	/* The cluster's own time at the last update. Its epoch is 0 if there is
 	 * none. */
 	struct timesync_clock line;
 	uint32_t steps; /* facts->steps as of `line`. */
-	/*
-	 * When the cluster's own time (`line`) jumps, it is unknown at first
+	/* When the cluster's own time (`line`) jumps, it is unknown at first
 	 * whether the cluster has moved its date on purpose. Until that is
-	 * known, this is the raw time of the jump; otherwise 0.
-	 */
+	 * known, this is the raw time of the jump; otherwise 0. */
 	int64_t jumped_ns;
-	/*
-	 * True while a deliberate move of the cluster's date is provisional,
+	/* True while a deliberate move of the cluster's date is provisional,
 	 * because absent hosts could still undo it. Once the move is final,
-	 * this host's wall clock stops voting for the old date.
-	 */
+	 * this host's wall clock stops voting for the old date. */
 	bool moved;
 	/* Raw time of the last deliberate move of the date; 0 if there was
 	 * none. */

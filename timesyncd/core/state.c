@@ -4,11 +4,9 @@
 
 #include "timesyncd/core/reference.h"
 
-/*
- * Returns the number of nodes among which a majority is counted: this node, and
+/* Returns the number of nodes among which a majority is counted: this node, and
  * at most max_peers others. While a node is silent, all nodes count, because
- * those that answer may be the smaller side of a partition.
- */
+ * those that answer may be the smaller side of a partition. */
 static uint32_t voters(const struct timesync *t)
 {
 	uint32_t asked = t->peer_count < t->config.max_peers || t->chosen_silent

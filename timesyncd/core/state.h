@@ -15,11 +15,9 @@
 #include "timesyncd/core/utc.h"
 
 struct epoch {
-	/*
-	 * The epoch's number; 0 before the first epoch. An epoch is a period in
+	/* The epoch's number; 0 before the first epoch. An epoch is a period in
 	 * which one leader's raw clock defines the cluster's internal time (the
-	 * timeline).
-	 */
+	 * timeline). */
 	uint64_t number;
 	/* The id of the node whose raw clock defines the timeline; 0 if it is
 	 * unknown. */
@@ -32,10 +30,8 @@ struct epoch {
 	bool meshed;
 	/* True if the leader has reported that its own clock is disrupted. */
 	bool broken;
-	/*
-	 * The cluster's internal time minus our raw clock. It is valid only if
-	 * `carried` is set, and is then exact.
-	 */
+	/* The cluster's internal time minus our raw clock. It is valid only if
+	 * `carried` is set, and is then exact. */
 	int64_t offset_ns;
 };
 
@@ -55,11 +51,9 @@ struct timesync {
 	 * epoch. */
 	bool has_truth;
 	struct bound_witness truth;
-	/*
-	 * The possible rates of the cluster's internal time against our raw
+	/* The possible rates of the cluster's internal time against our raw
 	 * clock. An interval for that time, such as `truth`, widens by this
-	 * range as it gets older.
-	 */
+	 * range as it gets older. */
 	struct rate_range rate;
 	struct ageing ageing;
 	struct dispute dispute;
@@ -73,10 +67,8 @@ struct timesync {
 	/* Raw time at which a majority last agreed, in this epoch. */
 	int64_t majority_ns;
 	int64_t refresh_ns;
-	/*
-	 * The index in `peers` of the host's wall clock, if that clock is a
-	 * time source and the other nodes contradict it. Otherwise -1.
-	 */
+	/* The index in `peers` of the host's wall clock, if that clock is a
+	 * time source and the other nodes contradict it. Otherwise -1. */
 	int denied;
 	/* Raw time at which the peers to ask are chosen anew. */
 	int64_t choose_ns;
@@ -124,35 +116,27 @@ struct peer *state_peer(struct timesync *t, uint32_t id);
 bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
 
-/*
- * Returns true if the leader's raw clock seems to have jumped. That is so if it
+/* Returns true if the leader's raw clock seems to have jumped. That is so if it
  * has just jumped against our clock, and the clocks of a majority have not. A
  * node that answers counts for that majority even if it gives no usable time.
  * Such a node may have stopped giving its time because it saw the same jump.
- * This check is only for standalone nodes, which run without Raft.
- */
+ * This check is only for standalone nodes, which run without Raft. */
 bool state_suspects_carrier(const struct timesync *t, int64_t raw_ns);
 
-/*
- * References, the time sources outside the cluster, decide by majority. Returns
+/* References, the time sources outside the cluster, decide by majority. Returns
  * true if the peer is a reference that counts as a voter. A reference that has
  * fallen silent still counts until another reference has answered after that.
  * Otherwise, if all references fell silent, the old answer of the last one
- * would decide alone.
- */
+ * would decide alone. */
 bool state_has_vote(const struct timesync *t, const struct peer *peer);
 
-/*
- * Returns true if this instance of the clock core measures UTC for a node of
+/* Returns true if this instance of the clock core measures UTC for a node of
  * the cluster. Returns false on a follower, a host that only takes its time
- * from others.
- */
+ * from others. */
 bool state_keeps_utc(const struct timesync *t);
 
-/*
- * Returns the raw time at which the published clock expires, because no
- * majority has confirmed it for the time void_after.
- */
+/* Returns the raw time at which the published clock expires, because no
+ * majority has confirmed it for the time void_after. */
 int64_t state_void_at_ns(const struct timesync *t);
 
 /* Begins a burst of requests to all peers but public servers. */
@@ -164,10 +148,8 @@ void state_hurry_public(struct peer *peer, int64_t raw_ns);
 /* Calls state_hurry(), and state_hurry_public() for each public server. */
 void state_hurry_all(struct timesync *t, int64_t raw_ns);
 
-/*
- * Returns true if t->peers[index] is a relay for UTC: a node that, in its last
- * answer, was SYNCED directly to external references.
- */
+/* Returns true if t->peers[index] is a relay for UTC: a node that, in its last
+ * answer, was SYNCED directly to external references. */
 bool state_is_relay(const struct timesync *t, uint32_t index);
 
 #endif

@@ -12,19 +12,15 @@
 
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
-/*
- * The longest time between two checks of the host's clock. A check is due about
+/* The longest time between two checks of the host's clock. A check is due about
  * once a second, but runs only when the time is published, so it may be late by
- * one publication.
- */
+ * one publication. */
 #define LOOK_LATEST_NS (2 * NS_PER_SEC)
 /* The slew removes this fraction of the clock's error per second. */
 #define SLEW_SHARE    0.5
 #define FAST_SHARE    3.0
-/*
- * A fast slew slows down for the last milliseconds of the error. That adds
- * about this many seconds to its duration.
- */
+/* A fast slew slows down for the last milliseconds of the error. That adds
+ * about this many seconds to its duration. */
 #define SLEW_TAIL_S   4.0
 #define LEARN_SHARE   0.125
 /* The limit for base_ppb, the rate error that comes from the kernel's rounding.
@@ -221,13 +217,11 @@ static bool pass_leap(struct sysclock *s, int64_t raw_ns)
 	return over;
 }
 
-/*
- * Records an announced leap second, to pass it to the kernel. The kernel
+/* Records an announced leap second, to pass it to the kernel. The kernel
  * applies it at midnight by the host's clock, so it is told only if that clock
  * is right. The time sources may withdraw the announcement just before
  * midnight. So the record stays unchanged once the leap is under way
- * (s->leaping).
- */
+ * (s->leaping). */
 static void note_leap(struct sysclock *s, const struct timesync_clock *clock,
 		      int64_t raw_ns, int64_t utc_ns, int64_t away_ns)
 {
@@ -245,33 +239,27 @@ static bool may_step(const struct sysclock *s)
 	       s->start.updates < s->config.step_limit;
 }
 
-/*
- * Returns true if the host's clock has jumped by more than max_change, while
+/* Returns true if the host's clock has jumped by more than max_change, while
  * the time that it follows has not. The clock is then corrected by a step,
- * because a slew of the default max_change would need weeks.
- */
+ * because a slew of the default max_change would need weeks. */
 static bool needs_repair(const struct sysclock *s)
 {
 	return s->config.step_limit != 0 && exceeds_max_change(s, s->away_ns) &&
 	       !is_aim_wild(s, s->away_ns);
 }
 
-/*
- * Returns true if a step back of the host's clock must wait for a new
+/* Returns true if a step back of the host's clock must wait for a new
  * measurement. Somebody has set the clock ahead of the time that we follow
  * (`aim`), and may be right. If the machine was paused unnoticed, `aim` is
- * behind until it is measured again.
- */
+ * behind until it is measured again. */
 static bool may_follow_pause(const struct sysclock *s, const struct aim *aim)
 {
 	return s->away_ns < 0 && aim->measured_ns < s->start.set_ns;
 }
 
-/*
- * Returns true if the host's clock must be stepped by away_ns, instead of being
+/* Returns true if the host's clock must be stepped by away_ns, instead of being
  * slewed. Also counts the clock's updates, because the option step_limit may
- * allow steps only in the first few.
- */
+ * allow steps only in the first few. */
 static bool takes_step(struct sysclock *s, const struct aim *aim,
 		       int64_t away_ns)
 {
@@ -293,10 +281,8 @@ static bool takes_step(struct sysclock *s, const struct aim *aim,
 	return steps;
 }
 
-/*
- * Returns how many seconds of real time the slew needs to remove the clock's
- * error s->away_ns.
- */
+/* Returns how many seconds of real time the slew needs to remove the clock's
+ * error s->away_ns. */
 static double slew_s(const struct sysclock *s)
 {
 	const double free_ppb = (double)s->free_ppb;
@@ -376,11 +362,9 @@ static int64_t distance_ns(struct interval time, int64_t wall_ns)
 	return MAX(llabs(wall_ns - time.low_ns), llabs(time.high_ns - wall_ns));
 }
 
-/*
- * Fills in the maxerror and esterror for the kernel. The kernel adds only 500
+/* Fills in the maxerror and esterror for the kernel. The kernel adds only 500
  * us to maxerror, once a second. So our value must already include how far the
- * clock can drift at its new rate before our next check.
- */
+ * clock can drift at its new rate before our next check. */
 static void state_errors(struct sysclock *s, const struct aim *aim,
 			 int64_t away_ns, int64_t half_ns,
 			 struct sysclock_orders *orders)
@@ -508,11 +492,9 @@ int64_t sysclock_pace_ppb(const struct sysclock *s)
 
 void sysclock_kernel_rate(int64_t rate_ppb, int64_t *tick, int64_t *freq)
 {
-	/*
-	 * The kernel has two settings for the clock's rate: a fine frequency,
+	/* The kernel has two settings for the clock's rate: a fine frequency,
 	 * limited to 500 ppm, and the coarse length of a tick. Change the tick
-	 * only if the rate comes near that limit.
-	 */
+	 * only if the rate comes near that limit. */
 	int64_t ticks = 0;
 
 	if (llabs(rate_ppb) > 4 * TICK_PPB)

@@ -56,10 +56,8 @@
 struct sysclock_config {
 	int64_t max_slew_ppb;
 	int64_t step_threshold_ns;
-	/*
-	 * The clock may be stepped only during the first step_limit updates;
-	 * negative for no limit.
-	 */
+	/* The clock may be stepped only during the first step_limit updates;
+	 * negative for no limit. */
 	int64_t step_limit;
 	int64_t hurry_ppb;  /* the fastest slew */
 	int64_t max_change_ns; /* 0 for no limit */
@@ -72,20 +70,16 @@ struct sysclock {
 	/* The learnt rate of the kernel's clock against raw time, at frequency
 	 * 0. */
 	double base_ppb;
-	/*
-	 * The rate that keeps the clock running with its target time, without a
-	 * slew. It is used alone while the clock is not being corrected.
-	 */
+	/* The rate that keeps the clock running with its target time, without a
+	 * slew. It is used alone while the clock is not being corrected. */
 	int64_t free_ppb;
 	bool looked;
 	/* Raw time, the wall clock, and the target time minus the wall clock,
 	 * all at the last check. */
 	int64_t raw_ns, wall_ns, away_ns;
-	/*
-	 * True if the rate that was last given to the kernel was chosen to
+	/* True if the rate that was last given to the kernel was chosen to
 	 * follow a target time. That rate may then include a temporary
-	 * correction (slew).
-	 */
+	 * correction (slew). */
 	bool steering;
 	/* True while the clock is over SYSCLOCK_WRONG_NS from its target time.
 	 */
@@ -94,43 +88,33 @@ struct sysclock {
 	/* True if the clock is `wrong`, but is not corrected: the target time
 	 * is uncertain, or has jumped by more than max_change. */
 	bool too_far;
-	/*
-	 * True once a log message has said how the wrong clock will be
-	 * corrected.
-	 */
+	/* True once a log message has said how the wrong clock will be
+	 * corrected. */
 	bool told;
 	/* True during a fast slew of a large difference. The clock must then be
 	 * checked five times a second. */
 	bool hurry;
 	int64_t maxerror_us; /* the value last given to the kernel */
-	/*
-	 * The part of the clock's error that comes from jumps of the host's
+	/* The part of the clock's error that comes from jumps of the host's
 	 * clock, as opposed to jumps of its target time. Positive if the clock
-	 * is ahead.
-	 */
+	 * is ahead. */
 	int64_t own_ns;
-	/*
-	 * A raw time, or 0. It is set after a suspend, and after a deliberate
+	/* A raw time, or 0. It is set after a suspend, and after a deliberate
 	 * move of the cluster's date. While it is set, any error is blamed on
 	 * the host's clock (own_ns), not on the target time. It returns to 0
-	 * once the target time has been measured at or after this raw time.
-	 */
+	 * once the target time has been measured at or after this raw time. */
 	int64_t astray_ns;
 	/* The counters aim->orders and aim->breaks at the last check, to detect
 	 * a new jump of the cluster's date or of our raw clock. */
 	uint32_t aim_orders, aim_breaks;
 	struct sysclock_start {
 		int64_t updates;
-		/*
-		 * The time (aim->measured_ns) of the last measurement that was
-		 * counted in `updates`.
-		 */
+		/* The time (aim->measured_ns) of the last measurement that was
+		 * counted in `updates`. */
 		int64_t updated_ns;
-		/*
-		 * Raw time at which somebody else set the host's clock. The
+		/* Raw time at which somebody else set the host's clock. The
 		 * clock is not stepped back until the target time has been
-		 * measured again.
-		 */
+		 * measured again. */
 		int64_t set_ns;
 		bool had_utc;
 	} start;
@@ -151,11 +135,9 @@ struct sysclock_orders {
 	int64_t maxerror_us, esterror_us;
 };
 
-/*
- * Initializes *sysclock, and fills *orders with the first settings for the
+/* Initializes *sysclock, and fills *orders with the first settings for the
  * kernel. These set the clock's rate to rate_ppb. They also withdraw the error
- * estimates that an earlier run of the daemon gave to the kernel.
- */
+ * estimates that an earlier run of the daemon gave to the kernel. */
 void sysclock_init(struct sysclock *sysclock, int64_t rate_ppb,
 		   struct story story, struct sysclock_orders *orders);
 
@@ -168,8 +150,7 @@ void sysclock_follow(struct sysclock *sysclock,
 		     int64_t wall_ns, int64_t half_ns,
 		     struct sysclock_orders *orders);
 
-/*
- * Call when somebody else has set the host's clock. The next sysclock_follow()
+/* Call when somebody else has set the host's clock. The next sysclock_follow()
  * then checks the clock at once. It does not measure the clock's rate across
  * the jump.
  *

@@ -1,9 +1,7 @@
-/*
- * Runs a second instance of the clock core on a follower, a host that is no
+/* Runs a second instance of the clock core on a follower, a host that is no
  * node. The main instance may measure UTC; this one measures the cluster's
  * internal time (the timeline). It follows the leader and epoch that most
- * sources state.
- */
+ * sources state. */
 #include "timesyncd/core/tierline.h"
 
 #include <string.h>
@@ -58,8 +56,7 @@ static uint64_t of_most(const uint64_t *values, uint32_t count)
 	return 0;
 }
 
-/*
- * Returns true, and fills *event, if the clock `line` must change to the epoch
+/* Returns true, and fills *event, if the clock `line` must change to the epoch
  * or leader that most of its sources state.
  *
  * A source states only an epoch that a majority of the nodes confirms. So if

@@ -1,5 +1,4 @@
-/*
- * Measures the cluster's internal time (the timeline) on a follower, a host
+/* Measures the cluster's internal time (the timeline) on a follower, a host
  * that is no node. ordering.h needs that time.
  *
  * A follower's main instance of the clock core measures the clock that its
@@ -11,10 +10,8 @@
 
 #include "timesyncd/core/follower.h"
 
-/*
- * Returns a second instance of the clock core, with the settings of the main
- * instance `first`; NULL if memory runs out. Free it with timesync_free().
- */
+/* Returns a second instance of the clock core, with the settings of the main
+ * instance `first`; NULL if memory runs out. Free it with timesync_free(). */
 struct timesync *tierline_new(const struct timesync *first, int64_t raw_ns);
 
 /* Gives the instance `line` new settings. `config` is that of the main
@@ -22,12 +19,10 @@ struct timesync *tierline_new(const struct timesync *first, int64_t raw_ns);
 void tierline_configure(struct timesync *line,
 			const struct timesync_config *config);
 
-/*
- * Passes `event` to the second instance `line`, after the main instance `first`
+/* Passes `event` to the second instance `line`, after the main instance `first`
  * has taken it. Adds to the *effects of that step. If the event is an exchange,
  * `told` is the cluster's internal time that the source sent. Otherwise it is
- * NULL.
- */
+ * NULL. */
 void tierline_step(struct timesync *line, struct timesync *first,
 		   struct follower *follower,
 		   const struct timesync_event *event,

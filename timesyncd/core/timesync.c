@@ -256,12 +256,10 @@ static void recall_silent(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-/*
- * Counts a request that brought no usable time. If one more miss would mark
+/* Counts a request that brought no usable time. If one more miss would mark
  * this reference as silent, the other references are asked at once. Their
  * answers are needed, because a silent reference leaves the vote only after
- * another one has answered (state_has_vote()).
- */
+ * another one has answered (state_has_vote()). */
 static void note_miss(struct timesync *t, int64_t raw_ns, struct peer *peer)
 {
 	if (peer->misses++ == 0)
@@ -352,12 +350,10 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 			  wanting, &t->prng);
 }
 
-/*
- * Processes an earlier exchange again, because the peer has sent a more exact
+/* Processes an earlier exchange again, because the peer has sent a more exact
  * time for the departure of its answer (T3). Returns true if the exchange now
  * contradicts the peer's other samples. The caller must then recompute the
- * clock at once, without waiting for the next reply.
- */
+ * clock at once, without waiting for the next reply. */
 static bool on_refined(struct timesync *t, int64_t raw_ns,
 		       const struct timesync_exchange *exchange)
 {
@@ -422,11 +418,9 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		begin_epoch(t, event->epoch.epoch);
 	t->epoch.leader = leader;
 	t->epoch.meshed = event->epoch.meshed;
-	/*
-	 * After a restart, raftd may report an older epoch for a while. We then
+	/* After a restart, raftd may report an older epoch for a while. We then
 	 * stay in the newer epoch that we know, but this node does not count as
-	 * its leader.
-	 */
+	 * its leader. */
 	t->epoch.leads = event->epoch.self && event->epoch.epoch != 0 &&
 			 event->epoch.epoch == t->epoch.number;
 
@@ -436,12 +430,10 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		t->epoch.offset_ns = event->epoch.anchor_ts_ns -
 				     event->epoch.anchor_raw_ns;
 		t->majority_ns = event->raw_ns;
-		/*
-		 * The anchor is the raw time at which the leader fixed the
+		/* The anchor is the raw time at which the leader fixed the
 		 * cluster's time to its raw clock. If our raw clock has jumped,
 		 * only an anchor from after that jump makes our time valid
-		 * again.
-		 */
+		 * again. */
 		if (event->epoch.anchor_raw_ns >= t->trust_since_ns)
 			t->disrupted = false;
 	}

@@ -64,24 +64,18 @@ struct timesync_clock {
 	uint32_t growth_ppb;
 	int64_t void_after_ns; /* Raw time from which the clock is UNSYNCED. */
 	uint32_t disruptions;
-	/*
-	 * 1 for the node whose raw clock defines the cluster's time, and one
-	 * more for each hop from that node; 0 if it is not stated.
-	 */
+	/* 1 for the node whose raw clock defines the cluster's time, and one
+	 * more for each hop from that node; 0 if it is not stated. */
 	uint32_t stratum;
 	enum timesync_leap leap;
 	/* Counts the steps back of UTC. Readers see them as disruptions. */
 	uint32_t steps_back;
-	/*
-	 * The error that distant time sources state for their own time. A clock
+	/* The error that distant time sources state for their own time. A clock
 	 * is normally unusable once its error bound exceeds 1 s. That limit is
-	 * raised to allow for this error.
-	 */
+	 * raised to allow for this error. */
 	int64_t far_ns;
-	/*
-	 * The error that is reported to NTP clients (core/dispersion.h). If it
-	 * is 0, they get bound_ns instead.
-	 */
+	/* The error that is reported to NTP clients (core/dispersion.h). If it
+	 * is 0, they get bound_ns instead. */
 	int64_t stated_ns;
 	/* The parts of bound_ns; they add up to it. */
 	int64_t part_delay_ns;	    /* half the round trip */
@@ -91,13 +85,11 @@ struct timesync_clock {
 	/* The distance of the published time from the middle of the proven
 	 * interval. */
 	int64_t part_unslewed_ns;
-	/*
-	 * The error bound is symmetric, but the proven interval need not be.
+	/* The error bound is symmetric, but the proven interval need not be.
 	 * The low and the high end of that interval lie inside the bound by
 	 * these distances, the insets (core/bound.h). An inset is *_inset_ns at
 	 * asof_ns, and grows by *_inset_ppb. 0 means that the end is at the
-	 * bound.
-	 */
+	 * bound. */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 };
@@ -134,42 +126,33 @@ struct timesync_exchange {
 enum timesync_event_type {
 	TIMESYNC_EV_TICK,	/* the deadline has passed */
 	TIMESYNC_EV_REPLY,	/* an authenticated answer to our request */
-	/*
-	 * The peer has reported a later and more exact departure time (T3) for
+	/* The peer has reported a later and more exact departure time (T3) for
 	 * its last answer. The event repeats that answer's exchange with the
-	 * new T3. It comes just before the next REPLY.
-	 */
+	 * new T3. It comes just before the next REPLY. */
 	TIMESYNC_EV_REFINED,
-	/*
-	 * A follow-up packet has given a more exact departure time (T3) for the
+	/* A follow-up packet has given a more exact departure time (T3) for the
 	 * REPLY just before it. It is handled like REFINED, but the result is
-	 * published at once.
-	 */
+	 * published at once. */
 	TIMESYNC_EV_FOLLOW_UP,
 	/* The node has become busy or idle. While it is busy, the tighter
 	 * target busy_bound_ns applies. */
 	TIMESYNC_EV_DEMAND,
-	/*
-	 * The peer has asked us for the time earlier, and now reports the
+	/* The peer has asked us for the time earlier, and now reports the
 	 * stamps of that exchange. T2 and T3 are on our raw clock, and T1 and
 	 * T4 on the peer's. The event comes just before the REPLY that carried
-	 * the report.
-	 */
+	 * the report. */
 	TIMESYNC_EV_SERVED,
 	TIMESYNC_EV_TIMEOUT,	/* no answer within config.timeout_ns */
-	/*
-	 * A leader and its epoch were named, by raftd or by standalone nodes.
+	/* A leader and its epoch were named, by raftd or by standalone nodes.
 	 */
 	TIMESYNC_EV_EPOCH,
 	/* Our raw clock broke, as in a suspend or a pause of the machine. */
 	TIMESYNC_EV_DISRUPTION,
 	/* Ask all peers now, because their last answers are outdated. */
 	TIMESYNC_EV_HURRY,
-	/*
-	 * Turns on or off a mode in which all nodes are polled, regardless of
+	/* Turns on or off a mode in which all nodes are polled, regardless of
 	 * max_peers. Nodes that run without Raft need all answers to choose
-	 * their leader.
-	 */
+	 * their leader. */
 	TIMESYNC_EV_ASK_ALL,
 };
 
@@ -191,10 +174,8 @@ struct timesync_event {
 			/* True if this node is the leader. Only then are
 			 * anchor_raw_ns and anchor_ts_ns used. */
 			bool self;
-			/*
-			 * True if the nodes run without Raft, and have chosen
-			 * the leader by themselves (core/carrier.h).
-			 */
+			/* True if the nodes run without Raft, and have chosen
+			 * the leader by themselves (core/carrier.h). */
 			bool meshed;
 			int64_t anchor_raw_ns;
 			int64_t anchor_ts_ns;
@@ -206,10 +187,8 @@ struct timesync_effects {
 	/* The ids of the peers to which a request must be sent now. */
 	uint32_t ask[TIMESYNC_PEERS_MAX];
 	uint32_t ask_count;
-	/*
-	 * True if the clock has changed, so the caller must write it to the
-	 * shared clock page.
-	 */
+	/* True if the clock has changed, so the caller must write it to the
+	 * shared clock page. */
 	bool publish;
 	struct timesync_clock clock;
 	int64_t deadline_ns; /* Raw time of the next TICK; always set. */
@@ -244,18 +223,14 @@ struct timesync_config {
 	uint32_t history_size;
 	/* The number of exchanges in each poll of a peer; 0 means 1. */
 	uint32_t burst;
-	/*
-	 * By how much the rates of two ordinary raw clocks may differ. Other
-	 * comments call this rho.
-	 */
+	/* By how much the rates of two ordinary raw clocks may differ. Other
+	 * comments call this rho. */
 	uint32_t max_rate_ppb;
 	/* How far a clock's rate may be from its measured mean; 0 means
 	 * max_rate_ppb. */
 	uint32_t growth_ppb;
-	/*
-	 * True if Raft's leases rely on this clock. The error bound then grows
-	 * at max_rate_ppb, even if growth_ppb is smaller.
-	 */
+	/* True if Raft's leases rely on this clock. The error bound then grows
+	 * at max_rate_ppb, even if growth_ppb is smaller. */
 	bool has_leases;
 	uint32_t max_slew_ppb;
 	/* The limit for the sum of all slews in an hour. */
@@ -312,11 +287,9 @@ void timesync_step(struct timesync *timesync,
 		   const struct timesync_event *event,
 		   struct timesync_effects *effects);
 
-/*
- * Call when the peer has sent a request, which shows that it is alive.
+/* Call when the peer has sent a request, which shows that it is alive.
  * `unsynced` means that the peer has no usable cluster time. The caller need
- * not call timesync_step() afterwards.
- */
+ * not call timesync_step() afterwards. */
 void timesync_asked_by(struct timesync *timesync, uint32_t peer, bool unsynced);
 
 /* Call when somebody has set the host's clock. The next step then asks all
@@ -338,10 +311,8 @@ static inline bool timesync_has_bound(const struct timesync_clock *clock,
 	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
 }
 
-/*
- * Like timesync_clock_at(), but returns the exact proven interval, which may be
- * narrower. The middle of this interval is not the estimate.
- */
+/* Like timesync_clock_at(), but returns the exact proven interval, which may be
+ * narrower. The middle of this interval is not the estimate. */
 struct interval timesync_clock_ends_at(const struct timesync_clock *clock,
 				       int64_t raw_ns);
 
@@ -353,10 +324,8 @@ struct timesync_peer_view {
 	bool truechimer;
 	/* The peer is among the max_peers that are asked at present. */
 	bool chosen;
-	/*
-	 * The peer is a public server, and this node does not poll it. Another
-	 * node polls it for the whole cluster.
-	 */
+	/* The peer is a public server, and this node does not poll it. Another
+	 * node polls it for the whole cluster. */
 	bool shared;
 	/* The peer's time minus our published time; 0 unless `claims` is
 	 * set. */
@@ -366,10 +335,8 @@ struct timesync_peer_view {
 	int32_t drift_ppb;
 	int64_t last_heard_ns; /* raw time of the last answer; 0 if none */
 	uint64_t asked, answered, timeouts, rejected;
-	/*
-	 * Counts the answers for which the peer later sent a more exact
-	 * departure time (T3).
-	 */
+	/* Counts the answers for which the peer later sent a more exact
+	 * departure time (T3). */
 	uint64_t refined;
 	/* Counts the exchanges that the peer began and then reported to us. */
 	uint64_t served;
@@ -381,27 +348,21 @@ struct timesync_peer_view {
 	/* TCP's shortest round trip to the peer; 0 if it is unknown or too old.
 	 */
 	int64_t tcp_rtt_ns;
-	/*
-	 * How far the estimate may be off if an attacker delays only the time
+	/* How far the estimate may be off if an attacker delays only the time
 	 * packets. It is 0 if their round trip is about as long as TCP's, which
-	 * shows no such attack.
-	 */
+	 * shows no such attack. */
 	int64_t doubt_ns;
 	uint64_t doubted; /* counts exchanges far slower than TCP */
-	/*
-	 * True if several exchanges in a row had a far longer round trip than
-	 * TCP has to this peer. Somebody may be delaying the time packets.
-	 */
+	/* True if several exchanges in a row had a far longer round trip than
+	 * TCP has to this peer. Somebody may be delaying the time packets. */
 	bool doubtful_path;
 	bool drifting; /* drift_ppb is beyond drift_threshold */
 	/* Counts the answers that did not fit the peer's earlier ones. */
 	uint64_t contradictions;
 	/* The number of exchanges on which the estimate rests. */
 	uint32_t points;
-	/*
-	 * The time from the oldest to the newest exchange on which the estimate
-	 * rests.
-	 */
+	/* The time from the oldest to the newest exchange on which the estimate
+	 * rests. */
 	int64_t span_ns;
 	uint32_t skew_ppb; /* one sigma of drift_ppb */
 	bool claims;
@@ -416,11 +377,9 @@ struct timesync_peer_view {
 uint32_t timesync_peers(const struct timesync *timesync,
 			struct timesync_peer_view views[TIMESYNC_PEERS_MAX]);
 
-/*
- * Statistics on the corrections of the published clock. spent_ns is their sum
+/* Statistics on the corrections of the published clock. spent_ns is their sum
  * in the last hour, which config.max_correction_ns limits. held_back counts the
- * slews that were reduced because of that limit.
- */
+ * slews that were reduced because of that limit. */
 struct timesync_corrections {
 	int64_t spent_ns;
 	uint64_t held_back;
@@ -432,10 +391,8 @@ timesync_corrections(const struct timesync *timesync, int64_t raw_ns);
  * packet, which tells the exact departure time of the answer (core/pace.h). */
 bool timesync_wants_follow_up(const struct timesync *timesync, uint32_t peer);
 
-/*
- * Returns the range of rates that the measured time may have against our raw
- * clock. The error bound assumes this range.
- */
+/* Returns the range of rates that the measured time may have against our raw
+ * clock. The error bound assumes this range. */
 struct rate_range timesync_rate(const struct timesync *timesync);
 
 /* Returns the present polling interval for the time master, the peer from which

@@ -12,8 +12,7 @@
  * noise of the timestamps then matters, and the tracker does not model it. */
 #define QUEUE_LEAST_NS 5000.0
 #define TRIPS_LEAST    48u
-/*
- * If one direction has much longer queues than the other, the tracker can be
+/* If one direction has much longer queues than the other, the tracker can be
  * more accurate than the straight-line fit of corridor.h. It is then used only
  * if the mean queueing delays of both directions add up to at least this much.
  */
@@ -27,36 +26,26 @@
 /* A packet that comes this many sigmas earlier than a model allows refutes that
  * model. */
 #define REFUTED_SIGMAS 8.0
-/*
- * The tracker and the straight-line fit (corridor.h) both estimate the path's
+/* The tracker and the straight-line fit (corridor.h) both estimate the path's
  * delay without queues. If they differ by this many mean queueing delays, the
  * tracker's estimate still belongs to a former route. The tracker then
- * restarts.
- */
+ * restarts. */
 #define ASTRAY_QUEUES 0.5
-/*
- * one_way is set only after one direction has had far longer queues for this
- * time. The delay is needed because the tracker is inaccurate at its start.
- */
+/* one_way is set only after one direction has had far longer queues for this
+ * time. The delay is needed because the tracker is inaccurate at its start. */
 #define ONE_WAY_NS (60 * NS_PER_SEC)
 /* This many slow round trips in a row mean a longer route, and not a queue. */
 #define DETOUR_TRIPS 10u
-/*
- * If the long queues in one direction prove to be temporary, tracker->one_way
- * stays false for this many exchanges.
- */
+/* If the long queues in one direction prove to be temporary, tracker->one_way
+ * stays false for this many exchanges. */
 #define PASSING_POINTS 1024u
-/*
- * While one direction has far longer queues (one_way), the straight-line fit of
+/* While one direction has far longer queues (one_way), the straight-line fit of
  * corridor.h can be off by this many mean queueing delays. So the tracker then
- * restarts only if its offset differs from that fit by more.
- */
+ * restarts only if its offset differs from that fit by more. */
 #define LOPSIDED_QUEUES 4.0
-/*
- * A round trip counts as "clear", which means that it met no queue, if it is
+/* A round trip counts as "clear", which means that it met no queue, if it is
  * close to the shortest round trip. The difference must be below CLEAR_NS, and
- * below CLEAR_QUEUES times the mean queueing delay.
- */
+ * below CLEAR_QUEUES times the mean queueing delay. */
 #define CLEAR_NS     25000.0
 #define CLEAR_QUEUES 0.1
 #define CLEAR_MOST   8u
@@ -252,13 +241,11 @@ static bool is_always_queued(const struct corridor *corridor)
 		       CLEAR_MOST;
 }
 
-/*
- * Returns true if one direction has a lasting queue, so that at least half of
+/* Returns true if one direction has a lasting queue, so that at least half of
  * the round trips are delayed. If most round trips are short, the queue is only
  * temporary; the straight-line fit `corridor` then has enough good points. Also
  * returns false if all recent round trips are very long. That means a longer
- * route, which the tracker would take for a change of the clock's offset.
- */
+ * route, which the tracker would take for a change of the clock's offset. */
 static bool is_queued_one_way(struct tracker *tracker,
 			      const struct corridor *corridor)
 {
@@ -299,11 +286,9 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 		tracker->on = false;
 		return;
 	}
-	/*
-	 * If at_ns is unchanged, the newest measurement is not a further point.
+	/* If at_ns is unchanged, the newest measurement is not a further point.
 	 * It replaces the previous point by a better exchange or timestamp. So
-	 * first restore the state from before that previous point.
-	 */
+	 * first restore the state from before that previous point. */
 	if (corridor->at_ns == tracker->now.at_ns)
 		tracker->now = tracker->before;
 	else

@@ -45,31 +45,23 @@ struct tracker {
 	/* True while the tracker's estimate is used in place of the
 	 * straight-line fit of corridor.h. */
 	bool on;
-	/*
-	 * True if packets queue far longer in one direction than in the other.
+	/* True if packets queue far longer in one direction than in the other.
 	 * The filter then uses a separate mean queueing delay for each
-	 * direction.
-	 */
+	 * direction. */
 	bool one_way;
-	/*
-	 * A countdown of exchanges, during which one_way stays false. It
+	/* A countdown of exchanges, during which one_way stays false. It
 	 * restarts whenever most of the recent packets have met no queue,
-	 * because the queues are then only temporary.
-	 */
+	 * because the queues are then only temporary. */
 	uint32_t passing;
-	/*
-	 * Our raw time of the last exchange at which neither direction had far
+	/* Our raw time of the last exchange at which neither direction had far
 	 * longer queues than the other. one_way becomes true some time after
-	 * this.
-	 */
+	 * this. */
 	int64_t two_way_ns;
 	struct queues queues;
 	int64_t base_ns;
 	struct tracker_bank now;
-	/*
-	 * The filters' state before the newest exchange was added. It is
-	 * restored if a better exchange replaces the newest one.
-	 */
+	/* The filters' state before the newest exchange was added. It is
+	 * restored if a better exchange replaces the newest one. */
 	struct tracker_bank before;
 };
 

@@ -33,12 +33,10 @@ static uint64_t rate_of(int64_t ns, uint64_t cycles)
 	return (uint64_t)(((unsigned __int128)(uint64_t)ns << 64) / cycles);
 }
 
-/*
- * The TSC has counted `cycles` in `ns` nanoseconds. Returns by how many bits
+/* The TSC has counted `cycles` in `ns` nanoseconds. Returns by how many bits
  * its values must be shifted left to count at least 1.25 units per nanosecond.
  * The format of the rate needs more than one unit per nanosecond. The extra
- * quarter leaves room for the drift that is added to the rate later.
- */
+ * quarter leaves room for the drift that is added to the rate later. */
 static uint32_t shift_for(int64_t ns, uint64_t cycles)
 {
 	uint32_t shift = 0;
@@ -104,11 +102,9 @@ enum rfs_err tscline_at(const struct tscline *line,
 		return RFS_ERR_BUSY;
 	width <<= line->shift;
 
-	/*
-	 * The raw clock was read at some instant between two TSC readings that
+	/* The raw clock was read at some instant between two TSC readings that
 	 * are `width` apart. Convert that uncertainty to nanoseconds. Add 1,
-	 * because raw time is truncated to whole nanoseconds.
-	 */
+	 * because raw time is truncated to whole nanoseconds. */
 	int64_t width_ns = 1 + (int64_t)((unsigned __int128)width *
 						 line->rate_high >>
 					 64);

@@ -8,11 +8,9 @@
 #include "timesyncd/core/exchange.h"
 #include "timesyncd/core/reference.h"
 
-/*
- * An NTP server sends the kiss of death RATE to ask for a longer gap between
+/* An NTP server sends the kiss of death RATE to ask for a longer gap between
  * requests. The gap is halved again after good_needed good answers. Each kiss
- * doubles good_needed. These are its initial and its largest value.
- */
+ * doubles good_needed. These are its initial and its largest value. */
 #define GOOD_NEEDED_LEAST 2u
 #define GOOD_NEEDED_MOST  256u
 

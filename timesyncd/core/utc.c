@@ -69,8 +69,7 @@ static bool can_ask_references(const struct timesync *t)
 	return false;
 }
 
-/*
- * Chooses a relay to follow. A relay is a node that gets UTC directly from
+/* Chooses a relay to follow. A relay is a node that gets UTC directly from
  * external references. Returns the index of the best relay, or -1 if no
  * majority of the relays agrees. The best relay's interval in `voices` is
  * replaced by the interval on which that majority agrees.
@@ -102,13 +101,11 @@ static int choose_relay(const struct timesync *t,
 	return chosen;
 }
 
-/*
- * Copies `voices` to `witnesses`, for a vote on whether the other nodes
+/* Copies `voices` to `witnesses`, for a vote on whether the other nodes
  * contradict our references. Only nodes that get UTC directly from references
  * keep their intervals. The remaining nodes only copy each other's time, so
  * they could go on confirming a time that no reference gives any more. They
- * still count as voters, but get an empty interval.
- */
+ * still count as voters, but get an empty interval. */
 static void find_witnesses(const struct timesync *t,
 			   const struct select_voice *voices,
 			   struct select_voice *witnesses)
@@ -126,11 +123,9 @@ static void find_witnesses(const struct timesync *t,
 	}
 }
 
-/*
- * Returns true if most nodes have lost their error bound through a disruption
+/* Returns true if most nodes have lost their error bound through a disruption
  * of their clock, such as a pause. Such nodes must not wait for each other to
- * confirm the time.
- */
+ * confirm the time. */
 static bool most_are_disrupted(const struct timesync *t)
 {
 	uint32_t nodes = 1, disrupted = 1;
@@ -149,20 +144,16 @@ static bool most_are_disrupted(const struct timesync *t)
 
 struct weighed {
 	struct utc_verdict verdict;
-	/*
-	 * The interval for UTC on which most nodes agree, if it contradicts
-	 * this node's time servers; otherwise empty.
-	 */
+	/* The interval for UTC on which most nodes agree, if it contradicts
+	 * this node's time servers; otherwise empty. */
 	struct interval against;
 	/* True if the sources contradict our own last interval. */
 	bool stepped;
 };
 
-/*
- * Finds the time on which the sources agree. `voices` has each source's
+/* Finds the time on which the sources agree. `voices` has each source's
  * interval for UTC. If reference >= 0, that source is trusted, and all sources
- * that contradict it are ignored.
- */
+ * that contradict it are ignored. */
 static struct select_result select_under(const struct timesync *t,
 					 const struct select_voice *self,
 					 const struct select_voice *voices,
@@ -179,12 +170,10 @@ static struct select_result select_under(const struct timesync *t,
 	return vote_judge(t, self, loyal, reference);
 }
 
-/*
- * Checks that the references really agree. While our clock's rate is hardly
+/* Checks that the references really agree. While our clock's rate is hardly
  * known, their intervals widen so fast with age that any two soon overlap. So
  * this widens the intervals again, assuming only the likely rate. Returns false
- * if no majority agrees then.
- */
+ * if no majority agrees then. */
 static bool likely_agree(const struct timesync *t, int64_t raw_ns,
 			 const struct select_voice *voices,
 			 const struct reference_roll *roll)
@@ -337,8 +326,7 @@ static bool has_references(const struct timesync *t)
 	return false;
 }
 
-/*
- * Decides whether a leap second is announced. The references vote first. If
+/* Decides whether a leap second is announced. The references vote first. If
  * they have no majority, the nodes that have references of their own (relays)
  * vote. If those have none either, all nodes vote.
  *
@@ -390,12 +378,10 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 			return;
 		known.claim = got.truth;
 	}
-	/*
-	 * open_window() begins to handle a leap second that is due. It is
+	/* open_window() begins to handle a leap second that is due. It is
 	 * called before the vote too, because sources stop announcing the leap
 	 * second after midnight. If this daemon was stalled past midnight, the
-	 * vote would otherwise withdraw the leap second.
-	 */
+	 * vote would otherwise withdraw the leap second. */
 	open_window(t, raw_ns, interval_middle_ns(known.claim));
 	take_votes(t, voices, raw_ns + interval_middle_ns(known.claim));
 	open_window(t, raw_ns, interval_middle_ns(known.claim));
@@ -423,12 +409,10 @@ static bool note_seen(struct timesync *t, int64_t raw_ns)
 	struct interval at = timesync_clock_at(
 		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
-	/*
-	 * Ignore the published clock if it does not show UTC. That happens on a
+	/* Ignore the published clock if it does not show UTC. That happens on a
 	 * host whose sources have lost UTC; it shows the cluster's own time
 	 * instead. Its return to UTC may go back in time, because readers are
-	 * told of the jump.
-	 */
+	 * told of the jump. */
 	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
 	if (interval_middle_ns(at) > t->utc.seen_ns)
@@ -523,12 +507,10 @@ static void forget_rates(struct timesync *t)
 	}
 }
 
-/*
- * Recomputes selected->truth after UTC has stepped. Each source's interval was
+/* Recomputes selected->truth after UTC has stepped. Each source's interval was
  * extrapolated to the present with the rate from before the step. But the rate
  * may have changed too. So this extrapolates them again with t->rate, which now
- * allows any rate.
- */
+ * allows any rate. */
 static void widen_for_any_rate(const struct timesync *t, int64_t raw_ns,
 			       struct select_result *selected)
 {
@@ -586,11 +568,9 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 
 	struct interval aim = leap_aim(&t->utc.leap, raw_ns, selected->truth);
 
-	/*
-	 * The published clock must not jump while readers can use it. It need
+	/* The published clock must not jump while readers can use it. It need
 	 * not jump either if it still lies within `aim`, and neither the
-	 * references nor the nodes that relay them have a majority.
-	 */
+	 * references nor the nodes that relay them have a majority. */
 	if (is_read ||
 	    (chosen < 0 && is_within(&t->discipline, raw_ns, aim) &&
 	     (state_keeps_utc(t) || selected->verdict == SELECT_ALONE)))

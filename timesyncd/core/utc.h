@@ -30,11 +30,9 @@
 #include "timesyncd/core/relapse.h"
 #include "timesyncd/core/select.h"
 
-/*
- * A large step of the references' time is believed only after it has lasted
+/* A large step of the references' time is believed only after it has lasted
  * this long. A server answers twice more in this time, so a single wild answer
- * does not move the clock.
- */
+ * does not move the clock. */
 #define UTC_CONFIRM_NS	    (5 * NS_PER_SEC)
 #define UTC_FORWARD_SURE_NS (2 * NS_PER_SEC)
 #define UTC_STANDSTILL_NS   (30 * NS_PER_SEC)
@@ -49,20 +47,16 @@ struct utc {
 	int64_t seen_ns;
 	bool wild; /* True while a large step of UTC waits for confirmation. */
 	int64_t wild_since_ns;
-	/*
-	 * True if, at the last selection, the clock agreed with a majority of
+	/* True if, at the last selection, the clock agreed with a majority of
 	 * our external references. A majority of the nodes that get UTC
-	 * directly from references counts too.
-	 */
+	 * directly from references counts too. */
 	bool backed;
 	/* The id of the node from which we take UTC (the relay); 0 if there is
 	 * none. */
 	uint32_t relay;
-	/*
-	 * The relay is the node from which we take UTC. It warns us if its
+	/* The relay is the node from which we take UTC. It warns us if its
 	 * error bound was wrong. This is the raw time at which we last accepted
-	 * such a warning; 0 if we never did.
-	 */
+	 * such a warning; 0 if we never did. */
 	int64_t warned_ns;
 	/* Counts the references' steps, so that only the first few are
 	 * logged. */
@@ -73,33 +67,26 @@ struct utc_verdict {
 	/* The interval for UTC, and the peers that agree. selected.verdict is
 	 * never SELECT_SELF_BROKE or SELECT_LEADER_BROKE. */
 	struct select_result selected;
-	/*
-	 * The index of the peer that represents the majority; -1 if there is no
+	/* The index of the peer that represents the majority; -1 if there is no
 	 * majority. The peer is a reference, or a node that has references.
-	 * utc_judge() stores the majority's interval in voices[reference].
-	 */
+	 * utc_judge() stores the majority's interval in voices[reference]. */
 	int reference;
-	/*
-	 * The host's wall clock can be configured as a reference. While the
+	/* The host's wall clock can be configured as a reference. While the
 	 * other nodes outvote that clock, this is its peer index; otherwise -1.
 	 */
 	int denied;
 };
 
-/*
- * Decides which interval to believe for UTC; select_judge() does the same for
+/* Decides which interval to believe for UTC; select_judge() does the same for
  * the cluster's internal time. Changes `voices` to the intervals that count.
  * Also tells t->discipline the interval into which the published clock must be
- * steered.
- */
+ * steered. */
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices);
 
-/*
- * Call it after t->clock was published. It sets the clock's leap flag. If the
+/* Call it after t->clock was published. It sets the clock's leap flag. If the
  * clock is UNSYNCED because the references' time has stepped, it also explains
- * that in t->why.
- */
+ * that in t->why. */
 void utc_published(struct timesync *t, int64_t raw_ns);
 
 #endif

@@ -28,10 +28,8 @@ struct select_result vote_judge(const struct timesync *t,
  * node. */
 bool vote_is_backed(const struct timesync *t);
 
-/*
- * Returns static text that says why the clock is only in HOLDOVER, although a
- * majority agrees with it.
- */
+/* Returns static text that says why the clock is only in HOLDOVER, although a
+ * majority agrees with it. */
 const char *vote_why_few(const struct timesync *t);
 
 #endif

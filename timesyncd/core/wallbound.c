@@ -19,11 +19,9 @@ static bool cover(const struct timesync_clock *clock,
 	int64_t drift_ppb = clock->growth_ppb + llabs(clock->drift_ppb) +
 			    host->pace_ppb + WALLBOUND_MARGIN_PPB;
 
-	/*
-	 * The bound's reader multiplies this drift by the bound's age. It
+	/* The bound's reader multiplies this drift by the bound's age. It
 	 * measures that age on a clock that may be slewed to run 10 % slow. An
-	 * extra eighth makes up for that.
-	 */
+	 * extra eighth makes up for that. */
 	drift_ppb += drift_ppb / 8;
 	if (interval_is_empty(early) || interval_is_empty(late) ||
 	    drift_ppb >= PPB)

@@ -52,11 +52,9 @@ RFS_MUST_USE enum rfs_err auth_check_sized(const struct auth *auth,
 					   const struct timepacket_head *head,
 					   const uint8_t *packet, size_t bytes);
 
-/*
- * The replay window, similar to RFC 6479. Each peer has one, which is reset
+/* The replay window, similar to RFC 6479. Each peer has one, which is reset
  * when the peer restarts. It accepts each packet counter once, and no counter
- * that is more than REPLAY_WINDOW behind the highest.
- */
+ * that is more than REPLAY_WINDOW behind the highest. */
 #define REPLAY_WINDOW 1024u
 
 struct replay {

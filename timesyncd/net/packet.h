@@ -49,21 +49,17 @@ struct packet_answer {
 	bool has_utc;
 	/* Only the low 16 bits of utc.disruptions are sent. */
 	struct timesync_clock utc;
-	/*
-	 * Bits that say which nodes the server hears (core/carrier.h), and how
-	 * its wall clock compares with the cluster's time (core/standing.h).
-	 */
+	/* Bits that say which nodes the server hears (core/carrier.h), and how
+	 * its wall clock compares with the cluster's time (core/standing.h). */
 	uint32_t hears;
 	/* previous_t3_ns is the kernel's departure stamp of the earlier reply
 	 * that had previous_nonce; 0 if it is unknown. */
 	uint64_t previous_nonce;
 	int64_t previous_t3_ns;
-	/*
-	 * These fields describe an earlier exchange in the opposite direction,
+	/* These fields describe an earlier exchange in the opposite direction,
 	 * in which the server was the asker. They are its nonce (0 if there was
 	 * none), the time T1 at which its request left, and the time from T1
-	 * until its reply arrived.
-	 */
+	 * until its reply arrived. */
 	uint64_t asked_nonce;
 	int64_t asked_t1_ns;
 	uint32_t asked_elapsed_ns; /* T4 - T1 */

@@ -17,11 +17,9 @@ struct udp_datagram {
 	size_t bytes;
 	struct sockaddr_storage from;
 	socklen_t from_bytes;
-	/*
-	 * The local address to which the datagram was sent; IPv4 is mapped into
+	/* The local address to which the datagram was sent; IPv4 is mapped into
 	 * IPv6. It is set only if the socket is bound to all addresses, or was
-	 * opened with a host name. Otherwise it is zero.
-	 */
+	 * opened with a host name. Otherwise it is zero. */
 	struct in6_addr to;
 	uint32_t interface; /* the interface's index, if `to` is known */
 	/* The kernel's timestamp of the arrival or departure, or 0. */

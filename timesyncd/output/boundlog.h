@@ -24,10 +24,8 @@ struct boundlog {
 	int64_t wall_rate_ppb; /* that clock's rate against the raw clock */
 };
 
-/*
- * Opens the log file. This call is optional: with a zeroed struct,
- * boundlog_add() does nothing.
- */
+/* Opens the log file. This call is optional: with a zeroed struct,
+ * boundlog_add() does nothing. */
 RFS_MUST_USE enum rfs_err boundlog_open(struct boundlog *log,
 					const char *path);
 void boundlog_close(struct boundlog *log);

@@ -17,18 +17,14 @@
 
 struct clockbound_host {
 	void *ctx;
-	/*
-	 * Returns cluster time. The result is UNSYNCED while cluster time
-	 * should be UTC, but UTC is lost.
-	 */
+	/* Returns cluster time. The result is UNSYNCED while cluster time
+	 * should be UTC, but UTC is lost. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	/* The rate at which this daemon slews the wall clock, either way. */
 	int64_t (*pace_ppb)(void *ctx);
-	/*
-	 * An optional callback that returns the clock which orders events among
+	/* An optional callback that returns the clock which orders events among
 	 * the nodes (core/pledge.h). If it is set, the published error bound is
-	 * relative to that clock, and not to UTC.
-	 */
+	 * relative to that clock, and not to UTC. */
 	struct timesync_clock (*pledged)(void *ctx, int64_t raw_ns);
 };
 
@@ -42,21 +38,15 @@ struct clockbound {
 	int fd; /* holds the lock on the file */
 	ev_timer refresh;
 	ev_io breaks;
-	/*
-	 * The reading of the clocks at the start of the present measurement of
-	 * the wall clock's rate.
-	 */
+	/* The reading of the clocks at the start of the present measurement of
+	 * the wall clock's rate. */
 	struct stamps last;
-	/*
-	 * By how much the wall clock's measured rate differs from the raw
-	 * clock's, either way; -1 while there is no measurement.
-	 */
+	/* By how much the wall clock's measured rate differs from the raw
+	 * clock's, either way; -1 while there is no measurement. */
 	int64_t pace_ppb;
 	int64_t ordered_ppb; /* host.pace_ppb() at the last write */
-	/*
-	 * Raw time at which the error bound was last under 1 s; at first, the
-	 * time of clockbound_open().
-	 */
+	/* Raw time at which the error bound was last under 1 s; at first, the
+	 * time of clockbound_open(). */
 	int64_t narrow_raw_ns;
 	bool other_epoch; /* cluster time has a bound, but is not UTC */
 	char fault[400];

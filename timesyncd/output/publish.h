@@ -19,11 +19,9 @@ struct publish {
 	struct clockpage *page;
 	struct clockpage *view; /* the file; NULL if it could not be made */
 	uint32_t disruptions_base;
-	/*
-	 * The value of vmclock_marker() when the published clocks were last
+	/* The value of vmclock_marker() when the published clocks were last
 	 * checked for a disruption. That value changes when the virtual machine
-	 * is migrated or restored.
-	 */
+	 * is migrated or restored. */
 	uint64_t vm_marker;
 	/* The learnt rate of UTC against the raw clock. The caller sets this
 	 * field and the next three. */
@@ -47,16 +45,13 @@ RFS_MUST_USE enum rfs_err publish_init_file(struct publish *publish,
 					    const char *run_dir);
 void publish_fini(struct publish *publish);
 
-/*
- * Returns the value of the disruption counter to publish for `clock`. The value
+/* Returns the value of the disruption counter to publish for `clock`. The value
  * includes the page's generation, so it changes when a new page replaces the
- * old one. A clock jump between the two pages could have gone unnoticed.
- */
+ * old one. A clock jump between the two pages could have gone unnoticed. */
 uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
-/*
- * Publishes the clocks in two places, each of which has a first and a second
+/* Publishes the clocks in two places, each of which has a first and a second
  * clock.
  *
  * The daemons' shared page gets `timeline`, the cluster's internal time, as its

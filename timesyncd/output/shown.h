@@ -1,5 +1,4 @@
-/*
- * Computes cluster time, the clock that users read (core/scale.h,
+/* Computes cluster time, the clock that users read (core/scale.h,
  * core/fallback.h).
  *
  * If the cluster has no source of UTC, cluster time is its internal time (the
@@ -24,44 +23,32 @@ struct shown {
 	struct aim aim;
 	struct hostdate date;
 	struct standing standing;
-	/*
-	 * `abstains` is true if this host's wall clock is left out when the
+	/* `abstains` is true if this host's wall clock is left out when the
 	 * hosts vote on the cluster's time. `steers` is true if this daemon
-	 * adjusts that wall clock. The caller sets both.
-	 */
+	 * adjusts that wall clock. The caller sets both. */
 	bool abstains, steers;
 	struct timesync_clock utc;    /* for shown_utc_clock() */
 	const struct shiftpage *page; /* NULL until the page is handed out */
-	/*
-	 * True among standalone nodes without Raft (a mesh). There cluster time
-	 * equals the leader's time, because no storaged supplies an offset.
-	 */
+	/* True among standalone nodes without Raft (a mesh). There cluster time
+	 * equals the leader's time, because no storaged supplies an offset. */
 	bool plain;
-	/*
-	 * True if the nodes run without Raft (a mesh), and their leader sets
+	/* True if the nodes run without Raft (a mesh), and their leader sets
 	 * cluster time by a vote of the hosts' wall clocks. A leader of an
-	 * earlier release holds no such vote.
-	 */
+	 * earlier release holds no such vote. */
 	bool weighed;
-	/*
-	 * In a mesh (nodes without Raft), the hosts' wall clocks vote on
+	/* In a mesh (nodes without Raft), the hosts' wall clocks vote on
 	 * cluster time. True while absent hosts could still change the result.
 	 */
 	bool open;
-	/*
-	 * In a mesh (nodes without Raft): true if cluster time was set by
+	/* In a mesh (nodes without Raft): true if cluster time was set by
 	 * `raftfs clock set` or from UTC, and not from the hosts' wall clocks.
 	 */
 	bool by_word;
-	/*
-	 * In a mesh (nodes without Raft): how often cluster time has jumped.
-	 * Readers are told of each jump as a disruption.
-	 */
+	/* In a mesh (nodes without Raft): how often cluster time has jumped.
+	 * Readers are told of each jump as a disruption. */
 	uint32_t moves;
-	/*
-	 * The earliest raw time at which the leader may be asked again for the
-	 * offset from the internal time to cluster time.
-	 */
+	/* The earliest raw time at which the leader may be asked again for the
+	 * offset from the internal time to cluster time. */
 	int64_t ask_raw_ns;
 };
 
@@ -71,11 +58,9 @@ struct shown {
 RFS_MUST_USE enum rfs_err shown_take_page(struct shown *shown, int fd);
 void shown_fini(struct shown *shown);
 
-/*
- * storaged publishes in shared memory the offset from the internal time to
+/* storaged publishes in shared memory the offset from the internal time to
  * cluster time. This function reads that offset. Returns true if it has
- * changed, so that shown_update() must be called.
- */
+ * changed, so that shown_update() must be called. */
 bool shown_look(struct shown *shown, const struct timesync_clock *timeline);
 
 /* Cluster time as of now; borrowed until the next call. */
@@ -88,38 +73,30 @@ shown_clock(const struct shown *shown)
 	return &shown->fallback.shown;
 }
 
-/*
- * Returns true if cluster time should be UTC, but UTC is lost, so that users
- * get the cluster's own time.
- */
+/* Returns true if cluster time should be UTC, but UTC is lost, so that users
+ * get the cluster's own time. */
 static inline bool shown_lacks_utc(const struct shown *shown)
 {
 	return shown->fallback.lost;
 }
 
-/*
- * Returns the clock that users read, if UTC is not lost. Otherwise returns the
+/* Returns the clock that users read, if UTC is not lost. Otherwise returns the
  * last known UTC, with a growing error bound (aim_utc()). This is for
  * ClockBound and the bound log, whose formats cannot say that a time is not
- * UTC.
- */
+ * UTC. */
 static inline const struct timesync_clock *
 shown_utc_clock(const struct shown *shown)
 {
 	return shown_lacks_utc(shown) ? &shown->utc : shown_clock(shown);
 }
 
-/*
- * Returns a static text that explains why the clock of shown_clock() has its
- * present quality.
- */
+/* Returns a static text that explains why the clock of shown_clock() has its
+ * present quality. */
 const char *shown_why(const struct shown *shown, const struct layers *layers);
 
-/*
- * Returns the shift guarantee to send to followers. It gives the offset that a
+/* Returns the shift guarantee to send to followers. It gives the offset that a
  * follower must add to the clock from fallback_served() to get cluster time. If
- * that clock is UTC, the offset is 0.
- */
+ * that clock is UTC, the offset is 0. */
 const struct shiftline_guarantee *
 shown_served_guarantee(const struct shown *shown, const struct layers *layers);
 

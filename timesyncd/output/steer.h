@@ -44,25 +44,19 @@ struct steer {
 void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		int (*adjust)(struct timex *kernel));
 
-/*
- * Steps the clock forward by by_ns, to reach the date that an earlier boot has
+/* Steps the clock forward by by_ns, to reach the date that an earlier boot has
  * saved. It is used before any time source is known. Returns false if the
- * kernel refuses.
- */
+ * kernel refuses. */
 bool steer_raise(struct steer *steer, int64_t by_ns);
 
-/*
- * Steps the host's clock by by_ns, because the administrator has set the
+/* Steps the host's clock by by_ns, because the administrator has set the
  * cluster's date. It is used only while the clock has no time source to follow
- * (core/aim.h).
- */
+ * (core/aim.h). */
 void steer_set(struct steer *steer, int64_t by_ns);
 
-/*
- * Call it after each publication of the time. It steers the host's clock
+/* Call it after each publication of the time. It steers the host's clock
  * towards `aim`, and reports the new rate to stamps_note_rate(). Returns the
- * step that it has made in ns, or 0.
- */
+ * step that it has made in ns, or 0. */
 int64_t steer_follow(struct steer *steer, const struct sysclock_config *config,
 		     const struct aim *aim);
 

@@ -1,8 +1,6 @@
-/*
- * Logs why the clock is not synchronised, for a standalone daemon whose status
+/* Logs why the clock is not synchronised, for a standalone daemon whose status
  * nobody can query. The first line comes after 10 s. The pause between lines
- * then doubles, up to an hour.
- */
+ * then doubles, up to an hour. */
 #ifndef RAFTFS_TIMESYNCD_PEERS_COMPLAINTS_H
 #define RAFTFS_TIMESYNCD_PEERS_COMPLAINTS_H
 

@@ -11,10 +11,8 @@
 struct paths {
 	/* PATH_RTT_ROWS rows; NULL without the probe */
 	const struct path_rtt *rows;
-	/*
-	 * This process's CLOCK_BOOTTIME minus that of the BPF probe. They can
-	 * differ, because time namespaces do not apply to the probe.
-	 */
+	/* This process's CLOCK_BOOTTIME minus that of the BPF probe. They can
+	 * differ, because time namespaces do not apply to the probe. */
 	int64_t boot_lead_ns;
 };
 

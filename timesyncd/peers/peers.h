@@ -30,8 +30,7 @@ struct peers_host {
 	/* Returns the UTC clock to tell others (core/layers.h); NULL if there
 	 * is no reference. */
 	const struct timesync_clock *(*utc)(void *ctx);
-	/*
-	 * Returns the bits that each answer carries about which nodes this node
+	/* Returns the bits that each answer carries about which nodes this node
 	 * hears (core/carrier.h), and about its wall clock (core/standing.h).
 	 */
 	uint32_t (*hears)(void *ctx);
@@ -50,12 +49,10 @@ struct peers_host {
 		      const struct meshdate_ballot *ballot, int64_t raw_ns);
 	/* Reports a complete exchange, which is borrowed for the call. */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
-	/*
-	 * Reports the previous exchange again, with a more exact time T3 at
+	/* Reports the previous exchange again, with a more exact time T3 at
 	 * which the peer's answer left. The peer learns that time from its
 	 * kernel only after sending, and so passes it in its next answer. That
-	 * next exchange is reported after this call. May be NULL.
-	 */
+	 * next exchange is reported after this call. May be NULL. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
 	/* Returns true if the next request to this peer asks for a follow-up
 	 * packet, which has the exact departure time of the answer. If this is
@@ -66,20 +63,16 @@ struct peers_host {
 	 * both. */
 	void (*followed_up)(void *ctx,
 			    const struct timesync_exchange *exchange);
-	/*
-	 * A shift guarantee gives the offset from the cluster's internal time
+	/* A shift guarantee gives the offset from the cluster's internal time
 	 * to the time that users read. guarantee() returns the one to send to
 	 * peers. learn() takes a peer's answer to peers_ask_shift(). Both may
-	 * be NULL if shift guarantees are not used.
-	 */
+	 * be NULL if shift guarantees are not used. */
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
 	void (*learn)(void *ctx, const struct shiftline_guarantee *guarantee);
-	/*
-	 * Reports an exchange in which the peer asked and this node answered.
+	/* Reports an exchange in which the peer asked and this node answered.
 	 * T1 (request sent) and T4 (answer received) are on the peer's clock.
 	 * The peer has sent these two times in its answer to a request of ours.
-	 * That second exchange is reported after this call. May be NULL.
-	 */
+	 * That second exchange is reported after this call. May be NULL. */
 	void (*served)(void *ctx, const struct timesync_exchange *exchange);
 	/* No answer to peers_ask() within the timeout. */
 	void (*timed_out)(void *ctx, uint32_t peer);
@@ -114,19 +107,15 @@ RFS_MUST_USE enum rfs_err peers_configure(struct peers *peers,
 /* Begin one exchange; exactly one of replied and timed_out follows. */
 void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
 
-/*
- * Call it from a callback that reports an exchange with this peer. Returns the
+/* Call it from a callback that reports an exchange with this peer. Returns the
  * UTC clock in the peer's answer. Returns NULL if the answer had only one
- * clock, or if the peer is not a node.
- */
+ * clock, or if the peer is not a node. */
 const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 
-/*
- * Asks a peer for the offset from the cluster's internal time to the time that
+/* Asks a peer for the offset from the cluster's internal time to the time that
  * users read (its "shift guarantee"). The answer goes to the callback learn();
  * there is no timeout. Nothing is sent while the peer's boot id is unknown, as
- * before its first answer.
- */
+ * before its first answer. */
 void peers_ask_shift(struct peers *peers, uint32_t peer);
 
 /* The callbacks that exchange pledges: the limits that each node announces for
@@ -134,11 +123,9 @@ void peers_ask_shift(struct peers *peers, uint32_t peer);
  * answer. */
 struct peers_pledger {
 	void *ctx;
-	/*
-	 * Answers a peer's question for a pledge, which arrived at t2_ns.
+	/* Answers a peer's question for a pledge, which arrived at t2_ns.
 	 * Writes the answer to `body` and returns its size. Returns 0 to send
-	 * no answer.
-	 */
+	 * no answer. */
 	uint16_t (*tell)(void *ctx, int64_t t2_ns, uint8_t *body);
 	void (*hear)(void *ctx, uint32_t peer, int64_t t1_ns, int64_t t4_ns,
 		     struct bytes body);
@@ -158,11 +145,9 @@ struct peers_guest {
 	 * protocol. */
 	bool (*arrived)(void *ctx, const struct udp_datagram *datagram,
 			int64_t raw_ns);
-	/*
-	 * Called when the kernel reports the departure timestamp of a datagram
+	/* Called when the kernel reports the departure timestamp of a datagram
 	 * that this socket has sent. raw_ns is the earliest raw time at which
-	 * the datagram can have left.
-	 */
+	 * the datagram can have left. */
 	void (*departed)(void *ctx, const struct udp_datagram *datagram,
 			 int64_t raw_ns);
 };

@@ -1,7 +1,5 @@
-/*
- * Polls the consensus page, raftd's shared memory, to learn which node leads
- * and so defines the cluster's time.
- */
+/* Polls the consensus page, raftd's shared memory, to learn which node leads
+ * and so defines the cluster's time. */
 #ifndef RAFTFS_TIMESYNCD_PEERS_WATCH_H
 #define RAFTFS_TIMESYNCD_PEERS_WATCH_H
 
@@ -27,8 +25,7 @@ struct watch {
 RFS_MUST_USE enum rfs_err watch_page(struct watch *watch, int fd);
 void watch_fini(struct watch *watch);
 
-/*
- * Reads raftd's page. If leader, epoch or this node's role has changed, returns
+/* Reads raftd's page. If leader, epoch or this node's role has changed, returns
  * true and fills *event for the core, except for its raw_ns.
  *
  * The page defines the cluster's time as an offset from the leader's raw clock.

@@ -16,20 +16,16 @@
 enum opener_item {
 	OPENER_VMCLOCK,
 	OPENER_SERVERS, /* a file from server_files_collect() */
-	/*
-	 * The item OPENER_REFCLOCK + i is the device or bound socket of
-	 * reference clock i.
-	 */
+	/* The item OPENER_REFCLOCK + i is the device or bound socket of
+	 * reference clock i. */
 	OPENER_REFCLOCK,
 	OPENER_ITEMS = OPENER_REFCLOCK + CONFIG_REFCLOCKS_MAX,
 };
 
-/*
- * Starts the helper process that opens devices, if the configuration needs one.
+/* Starts the helper process that opens devices, if the configuration needs one.
  * Call it before the sandbox is set up. Set `alone` if this daemon runs without
  * a supervisor. The helper must then also open a VMClock device that appears
- * late.
- */
+ * late. */
 void opener_start(const struct config *config, bool alone);
 
 /* Returns a descriptor that the caller owns, or -1 with errno set. Without a

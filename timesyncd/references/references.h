@@ -61,11 +61,9 @@ uint32_t references_rows(const struct references *references,
  * servers. */
 void references_expect_rate(struct references *references, int32_t rate_ppb);
 
-/*
- * Sets the possible rates of UTC against the raw clock. To compare the servers
+/* Sets the possible rates of UTC against the raw clock. To compare the servers
  * of an NTP pool, their last answers are extrapolated to one instant at these
- * rates.
- */
+ * rates. */
 void references_age_by(struct references *references, struct rate_range range);
 
 #endif

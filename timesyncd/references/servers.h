@@ -40,10 +40,8 @@ void servers_configure(struct servers *servers);
  * one that is not in use. */
 void servers_look(struct servers *servers);
 
-/*
- * If the directory time_sync.servers_dir is unreadable or empty, fills *row
- * with that message for `raftfs clock`, and returns true.
- */
+/* If the directory time_sync.servers_dir is unreadable or empty, fills *row
+ * with that message for `raftfs clock`, and returns true. */
 bool servers_dir_row(const struct servers *servers, struct references_row *row);
 
 /* Begins the lookups and key establishments that are due. Call it after each

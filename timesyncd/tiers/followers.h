@@ -26,24 +26,18 @@ struct followers;
 
 struct followers_host {
 	void *ctx;
-	/*
-	 * Returns the clock that this host sends to its followers. The result
-	 * is borrowed until the next call.
-	 */
+	/* Returns the clock that this host sends to its followers. The result
+	 * is borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct shiftline_guarantee *(*guarantee)(void *ctx);
-	/*
-	 * Returns the cluster's internal time, to send to followers
-	 * (core/tierline.h). May be NULL.
-	 */
+	/* Returns the cluster's internal time, to send to followers
+	 * (core/tierline.h). May be NULL. */
 	const struct timesync_clock *(*timeline)(void *ctx);
 	/* Returns the bits that tell followers how certain the cluster's date
 	 * is (core/standing.h). May be NULL. */
 	uint32_t (*stance)(void *ctx);
-	/*
-	 * Points to a flag that is true while UTC is lost, so that clock()
-	 * returns the cluster's own time. NULL if that never happens.
-	 */
+	/* Points to a flag that is true while UTC is lost, so that clock()
+	 * returns the cluster's own time. NULL if that never happens. */
 	const bool *lacks_utc;
 	struct follower_offer (*offer)(void *ctx);
 	/* Fills this host's row for `raftfs clock tree`; the row's texts are
@@ -71,12 +65,10 @@ void followers_free(struct followers *followers);
 void followers_configure(struct followers *followers,
 			 const struct config *config, int64_t raw_ns);
 
-/*
- * Sets the list of cluster members. Answers state its version from now on.
+/* Sets the list of cluster members. Answers state its version from now on.
  * `image` is the encoded list, which followers may fetch from a node; it is
  * borrowed until the next call. On a relay, which only passes time on, `image`
- * is empty.
- */
+ * is empty. */
 void followers_set_members(struct followers *followers,
 			   const struct membership *members,
 			   struct bytes image);

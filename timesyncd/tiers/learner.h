@@ -34,10 +34,8 @@ struct learner {
 	struct membership_image image;
 };
 
-/*
- * Takes the follower's configuration. If a list of members was fetched from the
- * cluster, that list replaces the nodes in *config.
- */
+/* Takes the follower's configuration. If a list of members was fetched from the
+ * cluster, that list replaces the nodes in *config. */
 void learner_configure(struct learner *learner, struct sources *sources,
 		       struct config *config);
 

@@ -1,9 +1,7 @@
-/*
- * Receives the list of the members and of the clients that have joined. The
+/* Receives the list of the members and of the clients that have joined. The
  * node's storaged sends the whole list (a Roll, proto/membership.proto) on each
  * new connection and after each change. The last list stays valid while
- * storaged is down.
- */
+ * storaged is down. */
 #ifndef RAFTFS_TIMESYNCD_TIERS_ROLLFEED_H
 #define RAFTFS_TIMESYNCD_TIERS_ROLLFEED_H
 

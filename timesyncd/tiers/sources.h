@@ -33,15 +33,11 @@ struct source {
 	/* The offset from the source's clock to cluster time, from its last
 	 * answer. The epoch is 0 if there is none. */
 	struct shiftline_guarantee guarantee;
-	/*
-	 * True if the source had lost UTC at its last answer, and sent the
-	 * cluster's own time instead.
-	 */
+	/* True if the source had lost UTC at its last answer, and sent the
+	 * cluster's own time instead. */
 	bool lacks_utc;
-	/*
-	 * The cluster's internal time that the source sent. It belongs to the
-	 * exchange that the callback refined() or heard() is reporting.
-	 */
+	/* The cluster's internal time that the source sent. It belongs to the
+	 * exchange that the callback refined() or heard() is reporting. */
 	struct timesync_clock timeline;
 };
 
@@ -56,11 +52,9 @@ struct sources_host {
 	/* Reports the previous exchange again, with a more exact T3: the
 	 * kernel's departure stamp of the answer. heard() follows. */
 	void (*refined)(void *ctx, const struct timesync_exchange *exchange);
-	/*
-	 * Reports an answer of the source `id`. `offer` is the source's
+	/* Reports an answer of the source `id`. `offer` is the source's
 	 * description of itself. exchange is NULL if the request was only a
-	 * probe, which asks for that description and not for the time.
-	 */
+	 * probe, which asks for that description and not for the time. */
 	void (*heard)(void *ctx, uint32_t id,
 		      const struct follower_offer *offer, int64_t rtt_ns,
 		      const struct timesync_exchange *exchange);
@@ -69,10 +63,8 @@ struct sources_host {
 	/* Gets the HOSTS packet for sources_list(), or NULL if no answer came.
 	 * The callee frees `body`. */
 	void (*listed)(void *ctx, uint32_t id, DistributedFs__TierBody *body);
-	/*
-	 * Called before heard() if an answer names the version of the cluster's
-	 * member list that the source knows.
-	 */
+	/* Called before heard() if an answer names the version of the cluster's
+	 * member list that the source knows. */
 	void (*hinted)(void *ctx, uint32_t id, uint64_t index,
 		       uint64_t cluster);
 	/* Gets the HOSTS packet for sources_fetch(), or NULL if no answer came.
@@ -100,11 +92,9 @@ void sources_set_second(struct sources *sources, uint32_t id,
 const struct source *sources_at(const struct sources *sources, uint32_t index);
 const struct source *sources_find(const struct sources *sources, uint32_t id);
 
-/*
- * Begins one exchange. With `probe`, it asks only for the server's description
+/* Begins one exchange. With `probe`, it asks only for the server's description
  * of itself, and opens no session there. Exactly one of heard() and missed()
- * follows, unless the next call for this id comes first.
- */
+ * follows, unless the next call for this id comes first. */
 void sources_ask(struct sources *sources, uint32_t id, bool probe,
 		 int64_t timeout_ns);
 

@@ -28,11 +28,9 @@
 #include "timesyncd/core/follower.h"
 #include "timesyncd/net/packet.h"
 
-/*
- * The size of a packet. The kernel reports a departure stamp together with a
+/* The size of a packet. The kernel reports a departure stamp together with a
  * copy of the sent packet and its network headers. All that must fit into
- * struct udp_datagram.
- */
+ * struct udp_datagram. */
 #define TIERPACKET_BYTES	 448u
 #define TIERPACKET_REFUSAL_BYTES TIMEPACKET_BODY_AT
 #define TIERPACKET_BODY_MAX                                                    \
@@ -98,21 +96,17 @@ void tierpacket_put_reply(DistributedFs__TierBody *body,
 bool tierpacket_get_reply(const DistributedFs__TierBody *body,
 			  struct packet_answer *answer);
 
-/*
- * Adds `timeline`, the cluster's internal time, to a complete ANSWER, if there
+/* Adds `timeline`, the cluster's internal time, to a complete ANSWER, if there
  * is room. `carrier` is the id of the node whose raw clock defines that time.
  * `answer` must be the same as for tierpacket_put_reply(), but `scratch` must
- * be a different buffer.
- */
+ * be a different buffer. */
 void tierpacket_put_timeline(DistributedFs__TierBody *body,
 			     const struct packet_answer *answer,
 			     const struct timesync_clock *timeline,
 			     uint32_t carrier,
 			     uint8_t scratch[TIMEPACKET_BYTES]);
-/*
- * Returns the cluster's internal time (the timeline) from an ANSWER. The result
- * is UNSYNCED if the answer has only UTC, as from a release before 0.12.0.
- */
+/* Returns the cluster's internal time (the timeline) from an ANSWER. The result
+ * is UNSYNCED if the answer has only UTC, as from a release before 0.12.0. */
 struct timesync_clock
 tierpacket_get_timeline(const DistributedFs__TierBody *body,
 			const struct packet_answer *answer);

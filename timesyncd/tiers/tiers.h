@@ -22,10 +22,8 @@ struct tiers_host {
 	const struct node_key *key;
 	struct peers *peers;
 	struct timesync *timesync;
-	/*
-	 * On a follower, the second instance of the clock core. It measures the
-	 * cluster's internal time (core/tierline.h).
-	 */
+	/* On a follower, the second instance of the clock core. It measures the
+	 * cluster's internal time (core/tierline.h). */
 	struct timesync *timeline;
 	uint64_t seed;
 	/* The callbacks for exchanges with other nodes. A follower's exchanges
@@ -34,16 +32,12 @@ struct tiers_host {
 	/* Returns the clock that users read. It is called with
 	 * exchanges.ctx. */
 	const struct timesync_clock *(*shown)(void *ctx);
-	/*
-	 * Returns the cluster's internal time, as the clock that is sent to
-	 * followers. It is called with exchanges.ctx.
-	 */
+	/* Returns the cluster's internal time, as the clock that is sent to
+	 * followers. It is called with exchanges.ctx. */
 	const struct timesync_clock *(*served_timeline)(void *ctx);
-	/*
-	 * Borrowed. fallback->lost, which says that UTC is lost, is sent to
+	/* Borrowed. fallback->lost, which says that UTC is lost, is sent to
 	 * followers. fallback->sources_lost is set from the answers of this
-	 * host's sources.
-	 */
+	 * host's sources. */
 	struct fallback *fallback;
 	/* Steps the core with a TICK. It is called with exchanges.ctx. */
 	void (*tick)(void *ctx);
@@ -59,11 +53,9 @@ void tiers_free(struct tiers *tiers);
 void tiers_configure(struct tiers *tiers, const struct config *config,
 		     struct timesync_config *settings);
 
-/*
- * Passes `event` to the core instance that measures the cluster's internal
+/* Passes `event` to the core instance that measures the cluster's internal
  * time, and adds that instance's effects to *effects. Call it on a follower,
- * after the main instance has taken the event.
- */
+ * after the main instance has taken the event. */
 void tiers_step_timeline(struct tiers *tiers,
 			 const struct timesync_event *event,
 			 struct timesync_effects *effects);
@@ -80,10 +72,8 @@ void tiers_set_roll_link(struct tiers *tiers, int fd);
  * core. If it returns true, step the core again with *event. */
 bool tiers_stepped(struct tiers *tiers, struct timesync_event *event);
 
-/*
- * Tells the followers to ask again if our clock has changed: its epoch, its
- * quality, or its offset to cluster time. Call it after each publication.
- */
+/* Tells the followers to ask again if our clock has changed: its epoch, its
+ * quality, or its offset to cluster time. Call it after each publication. */
 void tiers_shown(struct tiers *tiers);
 
 /* Begins one exchange with a source of this follower. Either replied() or

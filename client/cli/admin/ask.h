@@ -1,8 +1,6 @@
-/*
- * Administrative requests that any node can answer. Each function returns an
+/* Administrative requests that any node can answer. Each function returns an
  * exit code. On failure it prints a message that begins with `what`. After
- * CLI_OK, free *reply with collect_free().
- */
+ * CLI_OK, free *reply with collect_free(). */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_ASK_H
 #define RAFTFS_CLIENT_CLI_ADMIN_ASK_H
 

@@ -18,13 +18,11 @@
 RFS_MUST_USE int cluster_files_make(const char *dir, uint32_t nodes,
 				    uint32_t witness_count, uint16_t base_port);
 
-/*
- * Creates the key and the configuration of a node nK that joins the cluster in
+/* Creates the key and the configuration of a node nK that joins the cluster in
  * `dir`. K comes from `name`, or is the first free number. The caller sets the
  * id and the role in *node; this function fills in name, key and ports.
  * `members` are the nodes that the new node may contact. Prints any error, and
- * returns an exit code.
- */
+ * returns an exit code. */
 RFS_MUST_USE int cluster_files_add(const char *dir, const char *name,
 				   const struct config *any,
 				   const struct config_node *members,

@@ -1,5 +1,4 @@
-/*
- * Starts, finds and signals the processes of a node on this machine.
+/* Starts, finds and signals the processes of a node on this machine.
  *
  * A signal takes effect some time after kill(2) returns, and daemons end some
  * time after their supervisor. These functions wait for both, so that the
@@ -30,10 +29,8 @@ pid_t cluster_process_daemon(const struct config *config, const char *name);
  * pid, or -1 after printing the reason. */
 pid_t cluster_process_start(const struct config *config);
 
-/*
- * Returns true if the node's supervisor runs, or if a daemon that has outlived
- * the supervisor still uses data_dir.
- */
+/* Returns true if the node's supervisor runs, or if a daemon that has outlived
+ * the supervisor still uses data_dir. */
 bool cluster_process_any(const struct config *config);
 
 /* Sends SIGTERM, waits at most limit_ns, and then sends SIGKILL to the node's
@@ -42,11 +39,9 @@ bool cluster_process_any(const struct config *config);
 bool cluster_process_stop(const struct config *config, int64_t limit_ns);
 void cluster_process_begin_stop(const struct config *config);
 
-/*
- * Sends SIGKILL to one process. Its children get limit_ns to end by themselves,
+/* Sends SIGKILL to one process. Its children get limit_ns to end by themselves,
  * and are then killed too. Returns 0 or an errno; ETIMEDOUT means that a
- * process hangs in the kernel.
- */
+ * process hangs in the kernel. */
 int cluster_process_kill(pid_t pid, int64_t limit_ns);
 
 /* Sends SIGSTOP to the supervisor and then to its children, and sets *count to
@@ -54,17 +49,13 @@ int cluster_process_kill(pid_t pid, int64_t limit_ns);
  * kernel for limit_ns. */
 bool cluster_process_pause(pid_t supervisor, int64_t limit_ns, int *count);
 
-/*
- * Sends SIGCONT to the supervisor's children, and then to the supervisor.
- * Returns how many processes got the signal.
- */
+/* Sends SIGCONT to the supervisor's children, and then to the supervisor.
+ * Returns how many processes got the signal. */
 int cluster_process_resume(pid_t supervisor);
 
-/*
- * Stores in `path` where the program `name` is, in this build directory or
+/* Stores in `path` where the program `name` is, in this build directory or
  * installation. If it is in neither, stores the name alone, for a search in
- * PATH.
- */
+ * PATH. */
 void cluster_process_program(const char *name, char *path, size_t size);
 
 /* Returns the path DIR/nX/log in a static buffer. Not thread-safe. */

@@ -1,8 +1,6 @@
-/*
- * Asks the cluster which copies of file data exist, for the commands `scrub`,
+/* Asks the cluster which copies of file data exist, for the commands `scrub`,
  * `members` and `objects`. Each function that returns an exit code prints the
- * reason of a failure.
- */
+ * reason of a failure. */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_COPIES_H
 #define RAFTFS_CLIENT_CLI_ADMIN_COPIES_H
 
@@ -37,11 +35,9 @@ struct copies_removal {
 	int64_t timeout_ns;
 };
 
-/*
- * Checks that the removal of a node loses no file data. Returns CLI_OK if the
+/* Checks that the removal of a node loses no file data. Returns CLI_OK if the
  * node may leave. Sets *loses_data if the removal does lose data, and is
- * allowed only because it is forced.
- */
+ * allowed only because it is forced. */
 RFS_MUST_USE int copies_check_removal(struct cli *cli,
 				      const struct copies_removal *removal,
 				      bool *loses_data);

@@ -1,19 +1,15 @@
-/*
- * Requests that list or change the cluster's members. Any node forwards them to
- * the leader.
- */
+/* Requests that list or change the cluster's members. Any node forwards them to
+ * the leader. */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_MEMBERS_H
 #define RAFTFS_CLIENT_CLI_ADMIN_MEMBERS_H
 
 #include "client/cli/cli.h"
 #include "health/collect.h"
 
-/*
- * Sends a request that only a leader can answer (MEMBERS, CONFIGURE, TRANSFER)
+/* Sends a request that only a leader can answer (MEMBERS, CONFIGURE, TRANSFER)
  * to the first raftd of `nodes` that knows a leader. While there is no leader,
  * it retries for at most limit_ns. Free *reply with collect_free(), as after
- * collect_one().
- */
+ * collect_one(). */
 RFS_MUST_USE enum rfs_err
 members_ask(const struct collect_nodes *nodes,
 	    const DistributedFs__ControlRequest *request, int64_t limit_ns,
@@ -30,10 +26,8 @@ const char *members_name(const DistributedFs__MemberStatus *member);
 
 enum role members_role_of(const DistributedFs__MemberStatus *member);
 
-/*
- * Returns CLI_OK if the cluster's version lets members have roles, such as
- * witness. Otherwise it prints the reason.
- */
+/* Returns CLI_OK if the cluster's version lets members have roles, such as
+ * witness. Otherwise it prints the reason. */
 RFS_MUST_USE int members_check_roles(const struct cli *cli, const char *what,
 				     const struct collect_nodes *nodes);
 
@@ -45,10 +39,8 @@ members_find_role(const struct collect_nodes *nodes, const char *name);
 bool members_has_witness_role(const struct collect_nodes *nodes,
 			      const char *name);
 
-/*
- * Describes the member's place in Raft, for display: "voter", "voter (new)",
- * "voter (leaves)", "learner (joins)" or "learner".
- */
+/* Describes the member's place in Raft, for display: "voter", "voter (new)",
+ * "voter (leaves)", "learner (joins)" or "learner". */
 const char *members_kind(const DistributedFs__MembersStatus *members,
 			 const DistributedFs__MemberStatus *member);
 
@@ -74,16 +66,13 @@ int members_change(struct cli *cli, int argc, char **argv);
 int members_add_node(struct cli *cli, const struct config_node *node);
 int members_remove_node(struct cli *cli, const char *name);
 
-/*
- * These do the work of "members remove" and "members update --key" as a step of
- * another command. They do not print the final line that reports success.
- */
+/* These do the work of "members remove" and "members update --key" as a step of
+ * another command. They do not print the final line that reports success. */
 int members_remove_checked(struct cli *cli, const char *name, bool is_forced);
 int members_update_key(struct cli *cli, const char *name,
 		       const uint8_t key[CONFIG_KEY_BYTES]);
 
-/*
- * Waits until a newly added node has become a voter, and shows the progress.
+/* Waits until a newly added node has become a voter, and shows the progress.
  * Call it on that node's host. Fails without a message if no leader has reached
  * the node within the time limit of a request, or when goes_on() returns false.
  */

@@ -1,7 +1,5 @@
-/*
- * Collects processes of this machine into small sets, signals them and waits
- * for them. The processes need not be children of the caller.
- */
+/* Collects processes of this machine into small sets, signals them and waits
+ * for them. The processes need not be children of the caller. */
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_PROCESSES_H
 #define RAFTFS_CLIENT_CLI_ADMIN_PROCESSES_H
 
@@ -22,10 +20,8 @@ struct processes {
 };
 
 struct process {
-	/*
-	 * The state letter of proc_pid_stat(5); 'X' if there is no such
-	 * process.
-	 */
+	/* The state letter of proc_pid_stat(5); 'X' if there is no such
+	 * process. */
 	char state;
 	pid_t parent;
 	pid_t session;

@@ -27,16 +27,13 @@ struct backup_aside_file {
 	enum backup_aside_kind kind;
 	int64_t until_sec;
 	uint64_t bytes;
-	/*
-	 * CRC of the earlier backup on which this incremental one builds. It is
-	 * 0 if this backup needs no other, or cannot be read.
-	 */
+	/* CRC of the earlier backup on which this incremental one builds. It is
+	 * 0 if this backup needs no other, or cannot be read. */
 	uint64_t follows_crc64;
 };
 
 struct backup_aside {
-	/*
-	 * Within each kind, the files are sorted by time, the earliest first.
+	/* Within each kind, the files are sorted by time, the earliest first.
 	 */
 	struct backup_aside_file *files;
 	size_t count;

@@ -1,7 +1,5 @@
-/*
- * Looks for scheduled backups in the subdirectories of a backup directory.
- * Releases before 0.18.0 write the backups of a restored cluster there.
- */
+/* Looks for scheduled backups in the subdirectories of a backup directory.
+ * Releases before 0.18.0 write the backups of a restored cluster there. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_BELOW_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_BELOW_H
 

@@ -1,19 +1,15 @@
-/*
- * Saves and restores the remote clients that `raftfs client add` has
+/* Saves and restores the remote clients that `raftfs client add` has
  * registered: their names, rights and public keys. Clients defined in
- * raftfs.conf, and join tokens, are not saved.
- */
+ * raftfs.conf, and join tokens, are not saved. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CLIENTS_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_CLIENTS_H
 
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
-/*
- * Fetches the registered clients into settings->clients, which the caller
+/* Fetches the registered clients into settings->clients, which the caller
  * frees. It asks the node from which the backup reads through `view`. Prints
- * the error and returns false on failure.
- */
+ * the error and returns false on failure. */
 bool backup_clients_read(const struct cli *cli, struct raftfs *view,
 			 struct manifest_settings *settings);
 

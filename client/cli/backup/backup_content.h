@@ -1,5 +1,4 @@
-/*
- * Reads the contents of files from a full backup and its incremental ones, in
+/* Reads the contents of files from a full backup and its incremental ones, in
  * the plain or the compact format. Call backup_set_load_inventory() first. Not
  * thread-safe.
  *
@@ -18,11 +17,9 @@ struct backup_content;
 struct backup_content *backup_content_new(const struct backup_set *set);
 void backup_content_free(struct backup_content *content);
 
-/*
- * Returns the path of the archive that holds the file being read. In the
+/* Returns the path of the archive that holds the file being read. In the
  * compact format a file may span archives; the result is then the archive that
- * was read last.
- */
+ * was read last. */
 const char *backup_content_path(const struct backup_content *content);
 
 /* Calls take, in order, for each range of the file that is not a hole. Reads no

@@ -1,5 +1,4 @@
-/*
- * Writes and reads the bytes of a backup file. An unfinished backup is never
+/* Writes and reads the bytes of a backup file. An unfinished backup is never
  * mistaken for a whole one, and a checksum detects changed bytes.
  *
  * A backup is a tar archive. Its last 2048 bytes are the member "raftfs-end"
@@ -51,12 +50,10 @@ uint64_t backup_out_crc64(struct backup_out *out);
  * error. */
 bool backup_out_rewind(struct backup_out *out, uint64_t bytes, uint64_t crc64);
 
-/*
- * The spare is a second copy of the backup's index (its metadata) inside the
+/* The spare is a second copy of the backup's index (its metadata) inside the
  * archive. It consists of the bytes written between backup_out_begin_spare()
  * and backup_out_seal_spare(). Those bytes also go to a separate index file,
- * unless the output is a pipe or a tape.
- */
+ * unless the output is a pipe or a tape. */
 void backup_out_begin_spare(struct backup_out *out);
 bool backup_out_seal_spare(struct backup_out *out, struct backup_end end);
 bool backup_out_seal_index_file(struct backup_out *out, struct backup_end end);
@@ -75,17 +72,13 @@ void backup_out_free(struct backup_out *out);
 
 struct backup_in;
 
-/*
- * Opens a backup. If the archive is missing, opens its index file, a separate
+/* Opens a backup. If the archive is missing, opens its index file, a separate
  * copy of the metadata. Returns NULL if the backup cannot be read, or if no
- * copy of its end record (struct backup_end) is left.
- */
+ * copy of its end record (struct backup_end) is left. */
 struct backup_in *backup_in_open(const char *path);
-/*
- * Opens a backup without reading its metadata. Use it when a later backup
+/* Opens a backup without reading its metadata. Use it when a later backup
  * refers to file contents in this one by their offsets. The file must begin
- * like a backup, or be empty. Prints no error.
- */
+ * like a backup, or be empty. Prints no error. */
 struct backup_in *backup_in_open_bare(const char *path);
 void backup_in_close(struct backup_in *in);
 
@@ -110,30 +103,24 @@ enum backup_copy {
 	BACKUP_COPY_MAIN,
 	BACKUP_COPY_BESIDE,
 	BACKUP_COPY_SPARE,
-	/*
-	 * The main copy of the backup's index (its metadata), after
-	 * backup_in_mend() has corrected one wrong bit in it.
-	 */
+	/* The main copy of the backup's index (its metadata), after
+	 * backup_in_mend() has corrected one wrong bit in it. */
 	BACKUP_COPY_MENDED,
 	BACKUP_COPIES,
 };
 
-/*
- * Opens a stream on a byte range of one copy of the backup's index (its
+/* Opens a stream on a byte range of one copy of the backup's index (its
  * metadata). The stream does not disturb other reads. `offset` is always the
  * range's offset in the main copy. Ask for another copy only if the main one
- * has failed. Returns NULL if there is no such copy.
- */
+ * has failed. Returns NULL if there is no such copy. */
 FILE *backup_in_stream(struct backup_in *in, enum backup_copy copy,
 		       uint64_t offset, uint64_t bytes);
 
-/*
- * Tries to correct one wrong bit in a range of the main copy of the index.
+/* Tries to correct one wrong bit in a range of the main copy of the index.
  * `difference` is the XOR of the range's actual and expected CRC. Returns true
  * if one wrong bit explains the difference; the next stream of
  * BACKUP_COPY_MENDED then has the correction. This is for backups of earlier
- * releases, which have no other copy.
- */
+ * releases, which have no other copy. */
 bool backup_in_mend(struct backup_in *in, uint64_t offset, uint64_t bytes,
 		    uint64_t difference);
 
@@ -145,24 +132,18 @@ const char *backup_in_damage(const struct backup_in *in);
 void backup_in_note_loss(struct backup_in *in);
 bool backup_in_has_loss(const struct backup_in *in);
 
-/*
- * Reads the separate index file beside the archive, and returns true if it is
- * damaged. A missing index file is not damage.
- */
+/* Reads the separate index file beside the archive, and returns true if it is
+ * damaged. A missing index file is not damage. */
 bool backup_in_has_bad_index_file(const struct backup_in *in);
 
-/*
- * Makes later reads compute the archive's CRC on their way, also over the bytes
+/* Makes later reads compute the archive's CRC on their way, also over the bytes
  * that they skip. Call it if backup_in_is_sound() will be called later. The
- * skipped bytes count as progress in `transfer`, which may be NULL.
- */
+ * skipped bytes count as progress in `transfer`, which may be NULL. */
 struct transfer;
 void backup_in_sum_all(struct backup_in *in, struct transfer *transfer);
 
-/*
- * Returns true if the CRC of the whole archive is right. It first reads the
- * bytes that earlier reads have not added to the CRC.
- */
+/* Returns true if the CRC of the whole archive is right. It first reads the
+ * bytes that earlier reads have not added to the CRC. */
 bool backup_in_is_sound(struct backup_in *in);
 
 #endif

@@ -12,16 +12,12 @@
 #include "client/cli/backup/manifest.h"
 #include "client/cli/cli.h"
 
-/*
- * The temporary name of a new scheduled backup, until it has been verified.
- * Lists leave this file out.
- */
+/* The temporary name of a new scheduled backup, until it has been verified.
+ * Lists leave this file out. */
 #define BACKUP_LIST_NEXT "next.tar"
-/*
- * The names of scheduled backups that lack some files because those could not
+/* The names of scheduled backups that lack some files because those could not
  * be read. The first is the newest such backup; the second is an earlier one
- * that lacks fewer files.
- */
+ * that lacks fewer files. */
 #define BACKUP_LIST_INCOMPLETE "incomplete.tar"
 #define BACKUP_LIST_EARLIER    "incomplete-earlier.tar"
 
@@ -35,35 +31,27 @@ enum backup_list_state {
 struct backup_list_item {
 	char *path;
 	const char *name; /* points to the last component of path */
-	/*
-	 * The serial number in the file name of a scheduled backup; 0 for other
-	 * names.
-	 */
+	/* The serial number in the file name of a scheduled backup; 0 for other
+	 * names. */
 	unsigned long number;
 	int64_t named_sec; /* the time in that file name */
 	bool is_touched;   /* the file's mtime differs from named_sec */
 	bool is_full;
 	uint64_t bytes;
 	enum backup_list_state state;
-	/*
-	 * The header of the backup's manifest. If head.index is 0, the header
-	 * could not be read, and only the times in `head` are set.
-	 */
+	/* The header of the backup's manifest. If head.index is 0, the header
+	 * could not be read, and only the times in `head` are set. */
 	struct manifest_head head;
-	/*
-	 * The earlier backup on which this incremental one builds. It is NULL
-	 * if this backup needs none, or if that backup is missing.
-	 */
+	/* The earlier backup on which this incremental one builds. It is NULL
+	 * if this backup needs none, or if that backup is missing. */
 	struct backup_list_item *base;
 };
 
 struct backup_list {
 	struct backup_list_item *items; /* oldest first */
 	size_t count;
-	/*
-	 * The mtime of the newest backup that the user has compressed, and that
-	 * is therefore missing from `items`.
-	 */
+	/* The mtime of the newest backup that the user has compressed, and that
+	 * is therefore missing from `items`. */
 	int64_t packed_ns;
 	char *incomplete; /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
 	/* The paths given to backup_list_read(); borrowed. */
@@ -72,10 +60,8 @@ struct backup_list {
 };
 
 enum backup_list_scope {
-	/*
-	 * All backups, except those that a schedule has set aside because they
-	 * lack files or come from a test restore (backup_list_is_apart()).
-	 */
+	/* All backups, except those that a schedule has set aside because they
+	 * lack files or come from a test restore (backup_list_is_apart()). */
 	BACKUP_LIST_ALL,
 	BACKUP_LIST_SCHEDULED,
 	BACKUP_LIST_WITH_INCOMPLETE,
@@ -88,32 +74,25 @@ bool backup_list_read(struct backup_list *list, char *const *paths,
 		      size_t count, enum backup_list_scope scope);
 void backup_list_free(struct backup_list *list);
 
-/*
- * Sets the state to BACKUP_LIST_DAMAGED for each backup that an earlier reader
+/* Sets the state to BACKUP_LIST_DAMAGED for each backup that an earlier reader
  * has marked as damaged (backup_damage.h). With `rereads`, a file that has
  * changed since it was marked is verified instead. A restore ignores the marks,
- * because they may be out of date.
- */
+ * because they may be out of date. */
 void backup_list_apply_marks(struct backup_list *list, bool rereads);
 
-/*
- * Returns true if the two cluster names are the same, or if one cluster has
- * taken over the other's backup directory.
- */
+/* Returns true if the two cluster names are the same, or if one cluster has
+ * taken over the other's backup directory. */
 bool backup_list_relates(const struct backup_list *list, const char *cluster,
 			 const char *other);
 
-/*
- * Returns true, and prints a message, if a backup that is newer than `chosen`
+/* Returns true, and prints a message, if a backup that is newer than `chosen`
  * cannot be read because the user has compressed or encrypted it. Backups that
- * are newer than until_ns are ignored.
- */
+ * are newer than until_ns are ignored. */
 bool backup_list_has_packed(const struct backup_list *list,
 			    const struct backup_list_item *chosen,
 			    int64_t until_ns);
 
-/*
- * Returns true if the file's name has the form that the backup schedule uses.
+/* Returns true if the file's name has the form that the backup schedule uses.
  */
 bool backup_list_is_scheduled(const char *path);
 
@@ -129,10 +108,8 @@ static inline bool backup_list_is_apart(const char *path)
 	       backup_aside_kind_of(name) != BACKUP_ASIDE_NONE;
 }
 
-/*
- * Returns true if the archive may belong to another program: it has no readable
- * raftfs manifest, and no name of a scheduled backup.
- */
+/* Returns true if the archive may belong to another program: it has no readable
+ * raftfs manifest, and no name of a scheduled backup. */
 static inline bool backup_list_is_foreign(const struct backup_list_item *item)
 {
 	return item->head.index == 0 && item->number == 0;
@@ -142,26 +119,22 @@ static inline bool backup_list_is_foreign(const struct backup_list_item *item)
  * itself. The caller frees the array. */
 char **backup_list_chain(const struct backup_list_item *item, size_t *count);
 
-/*
- * Returns true if the manifest headers of this backup, and of all backups on
+/* Returns true if the manifest headers of this backup, and of all backups on
  * which it builds, could be read. Each may come from the archive or from a copy
- * of its index.
- */
+ * of its index. */
 bool backup_list_has_heads(const struct backup_list_item *item);
 
 /* Returns the number of files that a restore of this backup needs, or 0 if one
  * of them is missing or known to be damaged. */
 size_t backup_list_chain_length(const struct backup_list_item *item);
 
-/*
- * Verify every byte of this backup, or of this backup and all on which it
+/* Verify every byte of this backup, or of this backup and all on which it
  * builds. No file is read twice. Both print any damage and then return false.
  */
 bool backup_list_verify_file(struct backup_list_item *item);
 bool backup_list_verify_chain(struct backup_list_item *item);
 
-/*
- * Verifies this backup and all on which it builds, before a restore. Unlike
+/* Verifies this backup and all on which it builds, before a restore. Unlike
  * backup_list_verify_chain(), it ignores damage outside the contents of files.
  */
 bool backup_list_verify_contents(struct backup_list_item *item);

@@ -17,8 +17,7 @@
 #include "client/cli/copy/transfer.h"
 
 struct backup_piece {
-	/*
-	 * True for the first piece of a file or directory; a large file has
+	/* True for the first piece of a file or directory; a large file has
 	 * several pieces. The next four fields are set only in the first piece.
 	 */
 	bool first;
@@ -28,11 +27,9 @@ struct backup_piece {
 	struct raftfs_stretch *stretches;
 	size_t stretch_count;
 
-	/*
-	 * The file's content at `offset`, unless entry.from says that an
+	/* The file's content at `offset`, unless entry.from says that an
 	 * earlier backup has it. For the compact format, only the ranges that
-	 * no backup has stored yet are read.
-	 */
+	 * no backup has stored yet are read. */
 	uint8_t *data;
 	uint64_t offset;
 	size_t bytes;
@@ -43,10 +40,8 @@ struct backup_piece {
 
 	/* No undamaged copy of this data is available now. */
 	bool is_unreadable;
-	/*
-	 * Why the data is unreadable; NULL if the read failed in another piece
-	 * of the file.
-	 */
+	/* Why the data is unreadable; NULL if the read failed in another piece
+	 * of the file. */
 	char *reason;
 	bool is_retried; /* the previous backup could not read the file */
 
@@ -61,12 +56,10 @@ struct backup_piece {
 
 struct backup_read;
 
-/*
- * Starts the threads that read the tree. They count their progress in
+/* Starts the threads that read the tree. They count their progress in
  * `transfer`; after a failure they set the status there and print one message.
  * `head` describes the new backup, and `map` has the inventory (file records)
- * of the previous backup. All arguments are borrowed.
- */
+ * of the previous backup. All arguments are borrowed. */
 struct backup_read *backup_read_new(struct transfer *transfer,
 				    struct raftfs *fs,
 				    const struct manifest_head *head,

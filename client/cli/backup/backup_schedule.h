@@ -1,5 +1,4 @@
-/*
- * `raftfs backup schedule`: sets, shows and runs the schedule of backups.
+/* `raftfs backup schedule`: sets, shows and runs the schedule of backups.
  *
  * The cluster records the node, the directory and the interval. The directory
  * has a label: a file that names the cluster and says how many backups to keep.
@@ -18,10 +17,8 @@ struct backup_schedule_options {
 	int64_t every_ns;
 	uint32_t keep;
 	bool allows_root_disk;
-	/*
-	 * True where the user has given the matching count in `periods`, even
-	 * as 0.
-	 */
+	/* True where the user has given the matching count in `periods`, even
+	 * as 0. */
 	bool has_period[SCHEDULE_KINDS];
 	uint32_t periods[SCHEDULE_KINDS];
 };
@@ -39,23 +36,17 @@ int backup_schedule_ask(struct cli *cli,
  * directory is not on this host. */
 int backup_schedule_find_directory(struct cli *cli, const char *command,
 				   char dir[SCHEDULES_DIR_MAX]);
-/*
- * Sets the schedule to write its backups into `dir`. `dir` may also be "off" to
- * end the schedule, or NULL to keep the present directory.
- */
+/* Sets the schedule to write its backups into `dir`. `dir` may also be "off" to
+ * end the schedule, or NULL to keep the present directory. */
 int backup_schedule_set(struct cli *cli, const char *dir,
 			const struct backup_schedule_options *options);
-/*
- * Makes one scheduled backup. With if_due, it does so only if a backup is due
- * on this node now.
- */
+/* Makes one scheduled backup. With if_due, it does so only if a backup is due
+ * on this node now. */
 int backup_schedule_run(struct cli *cli, bool if_due);
 
-/*
- * Call after a command has read backups. If they belong to this node's
+/* Call after a command has read backups. If they belong to this node's
  * schedule, it tells the cluster whether they are damaged. If there is no
- * cluster, it does nothing.
- */
+ * cluster, it does nothing. */
 void backup_schedule_review(struct cli *cli);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * `raftfs backup list --files` and `--find`: list the files that backups
- * contain. No cluster is needed.
- */
+/* `raftfs backup list --files` and `--find`: list the files that backups
+ * contain. No cluster is needed. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SEARCH_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SEARCH_H
 
@@ -9,11 +7,9 @@
 
 #include "client/cli/cli.h"
 
-/*
- * Prints a table about the backups in `paths`. With a pattern, each backup that
+/* Prints a table about the backups in `paths`. With a pattern, each backup that
  * has a matching file gets a row. If pattern is NULL, each version of each file
- * gets a row. Returns the exit code.
- */
+ * gets a row. Returns the exit code. */
 int backup_search(const struct cli *cli, char *const *paths, size_t count,
 		  const char *pattern);
 

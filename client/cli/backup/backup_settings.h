@@ -1,19 +1,15 @@
-/*
- * Saves and restores the cluster's settings that belong to no file: quotas, how
+/* Saves and restores the cluster's settings that belong to no file: quotas, how
  * long past states are kept, snapshots and schedules. Backup and restore print
- * each setting that they leave out.
- */
+ * each setting that they leave out. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SETTINGS_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SETTINGS_H
 
 #include "client/cli/backup/restore_tree.h"
 #include "client/cli/copy/transfer.h"
 
-/*
- * Reads the cluster's settings through `fs`, on which raftfs_view_open() was
+/* Reads the cluster's settings through `fs`, on which raftfs_view_open() was
  * called. The caller frees settings->quotas. Prints the error and returns false
- * on failure.
- */
+ * on failure. */
 bool backup_settings_read(struct raftfs *fs,
 			  struct manifest_settings *settings);
 

@@ -1,7 +1,5 @@
-/*
- * Writes the files that backup_read.h delivers into a backup file, in the plain
- * or the compact format. A function that fails has printed the reason.
- */
+/* Writes the files that backup_read.h delivers into a backup file, in the plain
+ * or the compact format. A function that fails has printed the reason. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_WRITE_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_WRITE_H
 
@@ -10,20 +8,16 @@
 
 struct backup_write;
 
-/*
- * Makes a writer, which fills in the counts and checksums of *head. `map` has
+/* Makes a writer, which fills in the counts and checksums of *head. `map` has
  * the inventory (file records) of the earlier backups. All arguments are
- * borrowed.
- */
+ * borrowed. */
 struct backup_write *backup_write_new(struct backup_out *out,
 				      struct manifest_head *head,
 				      struct scratch *map,
 				      struct transfer *transfer);
 
-/*
- * Writes one piece of a file. If it is the file's first piece, the writer takes
- * ownership of piece->entry, and zeroes that field.
- */
+/* Writes one piece of a file. If it is the file's first piece, the writer takes
+ * ownership of piece->entry, and zeroes that field. */
 bool backup_write_piece(struct backup_write *write, struct backup_piece *piece);
 
 /* Write the inventory and the manifest, and finish the file. */

@@ -42,10 +42,8 @@
 /* Stands in place of the key of a client that has not joined yet. */
 #define MANIFEST_NO_KEY "-"
 
-/*
- * A registered remote client, as a backup saves it. The strings have the syntax
- * of a client section in raftfs.conf.
- */
+/* A registered remote client, as a backup saves it. The strings have the syntax
+ * of a client section in raftfs.conf. */
 struct manifest_client {
 	char name[64];
 	char key[64];
@@ -83,10 +81,8 @@ struct manifest_head {
 	char cluster[RAFTFS_CLUSTER_MAX];
 	uint64_t index; /* the log index at which the tree was saved */
 	int64_t ts_ns;	/* cluster time of that entry */
-	/*
-	 * The time of the log entry `index` on the cluster's internal scale.
-	 * That scale rises even if cluster time is set back.
-	 */
+	/* The time of the log entry `index` on the cluster's internal scale.
+	 * That scale rises even if cluster time is set back. */
 	int64_t stamp_ns;
 	/* Log index of the backup that this one continues; 0 for a full
 	 * backup. */
@@ -103,28 +99,22 @@ struct manifest_head {
 	struct manifest_place inventory;
 	uint64_t tree_crc64; /* inventory_checksum() of the saved tree */
 	uint64_t name_count;
-	/*
-	 * Total size of all files. Data that several files share counts once
-	 * for each of them.
-	 */
+	/* Total size of all files. Data that several files share counts once
+	 * for each of them. */
 	uint64_t data_bytes;
 	uint64_t unsaved_count;
 };
 
-/*
- * Returns true if the backup `head` is incremental to the backup `base`. It
+/* Returns true if the backup `head` is incremental to the backup `base`. It
  * compares checksums too, because two backups may have the same log index after
- * nodes were reset to disk images.
- */
+ * nodes were reset to disk images. */
 bool manifest_follows(const struct manifest_head *head,
 		      const struct manifest_head *base);
 
-/*
- * Returns true if the cluster committed nothing between the previous backup and
+/* Returns true if the cluster committed nothing between the previous backup and
  * this one. Both backups then have the same log index. So if a file's
  * manifest_entry.from is that index, its content is in the previous backup, not
- * in this one.
- */
+ * in this one. */
 static inline bool manifest_is_unchanged(const struct manifest_head *head)
 {
 	return head->index == head->since;
@@ -136,35 +126,27 @@ struct manifest_xattr {
 	size_t bytes;
 };
 
-/*
- * One name in the saved tree, with its file's attributes. The entry owns its
- * strings and arrays.
- */
+/* One name in the saved tree, with its file's attributes. The entry owns its
+ * strings and arrays. */
 struct manifest_entry {
 	char *path; /* relative; the root is "." */
-	/*
-	 * True if this name is a further hard link to the inode of an earlier
-	 * entry. Only attr.ino is set in `attr` then.
-	 */
+	/* True if this name is a further hard link to the inode of an earlier
+	 * entry. Only attr.ino is set in `attr` then. */
 	bool again;
 	struct raftfs_attr attr;
 	char *target; /* the target, if this is a symbolic link */
 	struct manifest_xattr *xattrs;
 	size_t xattr_count;
-	/*
-	 * Only for regular files that are not empty: the log index of the
+	/* Only for regular files that are not empty: the log index of the
 	 * backup that has the content, the content's offset there, and its
-	 * hash.
-	 */
+	 * hash. */
 	uint64_t from;
 	uint64_t at;
 	uint8_t sha256[MANIFEST_HASH_BYTES];
 };
 
-/*
- * Write the manifest's header, or the line of one entry. Errors show in
- * ferror(out).
- */
+/* Write the manifest's header, or the line of one entry. Errors show in
+ * ferror(out). */
 void manifest_write_head(FILE *out, const struct manifest_head *head);
 void manifest_write(FILE *out, const struct manifest_entry *entry);
 /* Returns the manifest's header as a string, which the caller frees. */
@@ -180,8 +162,7 @@ struct manifest {
 /* Called for each name; returns false to stop. It may take over the entry's
  * content, and must then zero *entry. */
 typedef bool manifest_take(void *ctx, struct manifest_entry *entry);
-/*
- * A callback for manifest_read() that appends the entry to a struct manifest.
+/* A callback for manifest_read() that appends the entry to a struct manifest.
  */
 bool manifest_add(void *manifest, struct manifest_entry *entry);
 

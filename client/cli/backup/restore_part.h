@@ -1,5 +1,4 @@
-/*
- * Loads from a backup the names that a restore considers: all names, or those
+/* Loads from a backup the names that a restore considers: all names, or those
  * that `restore --only` selects.
  *
  * Directories and hard links stay in memory. All other files are called
@@ -19,10 +18,8 @@ struct restore_order {
 	/* --into; if NULL, each name is restored to its old path */
 	const char *into;
 	bool adds_missing;
-	/*
-	 * The list from which the backup to restore was chosen; NULL if there
-	 * was no choice.
-	 */
+	/* The list from which the backup to restore was chosen; NULL if there
+	 * was no choice. */
 	const struct backup_list *backups;
 };
 
@@ -35,11 +32,9 @@ struct restore_path {
 	uint64_t ino;
 	uint32_t uid;
 	uint32_t mode;
-	/*
-	 * Identifies which paths below this directory are restored. It is a
+	/* Identifies which paths below this directory are restored. It is a
 	 * checksum of those --only paths below it that were found in the
-	 * backup; 0 if there are none.
-	 */
+	 * backup; 0 if there are none. */
 	uint64_t below_key;
 };
 
@@ -49,33 +44,24 @@ struct restore_part {
 	bool is_whole;
 	struct restore_path *paths; /* sorted */
 	size_t path_count;
-	/*
-	 * True if the restore cannot be complete. The backup lacks a path that
+	/* True if the restore cannot be complete. The backup lacks a path that
 	 * the user named, or it has saved a directory that an unfinished
-	 * restore was still filling.
-	 */
+	 * restore was still filling. */
 	bool lacks_some;
-	/*
-	 * The directory in the backup whose content is restored into
-	 * order->into.
-	 */
+	/* The directory in the backup whose content is restored into
+	 * order->into. */
 	const struct restore_path *base;
-	/*
-	 * The path in the backup that the option --into restores to a new
+	/* The path in the backup that the option --into restores to a new
 	 * place. It is the file itself if a single file is restored, and
-	 * otherwise the same as `base`.
-	 */
+	 * otherwise the same as `base`. */
 	const struct restore_path *moved;
-	/*
-	 * A temporary file with the manifest lines of the "loose" files: those
-	 * that are neither directories nor hard links.
-	 */
+	/* A temporary file with the manifest lines of the "loose" files: those
+	 * that are neither directories nor hard links. */
 	FILE *loose;
 	uint64_t loose_count;
 };
 
-/*
- * Loads from the backup the names that are to be restored. Directories and hard
+/* Loads from the backup the names that are to be restored. Directories and hard
  * links are put into the last manifest of `set`. If only a part of the tree is
  * restored, that manifest loses the cluster's settings, except for the quotas
  * of directories.
@@ -89,17 +75,13 @@ RFS_MUST_USE bool restore_part_load(struct backup_set *set,
 				    struct restore_part *part);
 void restore_part_free(struct restore_part *part);
 
-/*
- * Looks up a path of the backup. Returns NULL unless the user has named it with
- * --only, or it is a directory above such a path.
- */
+/* Looks up a path of the backup. Returns NULL unless the user has named it with
+ * --only, or it is a directory above such a path. */
 const struct restore_path *restore_part_find(const struct restore_part *part,
 					     const char *text);
 
-/*
- * Reads the next batch of files, at most left_count, from the temporary file
- * part->loose. Free the batch even after an error.
- */
+/* Reads the next batch of files, at most left_count, from the temporary file
+ * part->loose. Free the batch even after an error. */
 RFS_MUST_USE enum rfs_err
 restore_part_read_batch(const struct restore_part *part, uint64_t left_count,
 			struct manifest *batch);

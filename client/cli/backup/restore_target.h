@@ -33,33 +33,25 @@ struct restore_target {
 	/* The directory's inode number in the backup; 0 in a restore of the
 	 * whole tree. */
 	uint64_t only_ino;
-	/*
-	 * A checksum of the --only paths below the directory; 0 if all its
-	 * names are restored.
-	 */
+	/* A checksum of the --only paths below the directory; 0 if all its
+	 * names are restored. */
 	uint64_t paths_key;
-	/*
-	 * How far an earlier, interrupted restore has come with this directory.
+	/* How far an earlier, interrupted restore has come with this directory.
 	 */
 	enum restore_stage found;
-	/*
-	 * False if this user may not set the extended attribute that records
+	/* False if this user may not set the extended attribute that records
 	 * the restore's progress. An interrupted restore then cannot continue.
 	 */
 	bool is_marked;
 };
 
-/*
- * Returns true if the directory looks as if a restore, of any backup, has begun
- * to fill it and has not finished.
- */
+/* Returns true if the directory looks as if a restore, of any backup, has begun
+ * to fill it and has not finished. */
 bool restore_target_is_unfinished(const struct restore_target *target);
 
-/*
- * Returns true, and prints a message, if this directory is incomplete in the
+/* Returns true, and prints a message, if this directory is incomplete in the
  * backup. That is so if an earlier restore was still filling it when the backup
- * was made. `backups` may be NULL.
- */
+ * was made. `backups` may be NULL. */
 bool restore_target_say_saved_unfinished(const struct manifest_entry *dir,
 					 const struct backup_list *backups);
 
@@ -68,33 +60,25 @@ bool restore_target_say_saved_unfinished(const struct manifest_entry *dir,
 RFS_MUST_USE int restore_target_make(struct restore_target *target,
 				     const struct handle *parent,
 				     const char *name);
-/*
- * Checks that the directory is empty, or holds an unfinished restore of the
+/* Checks that the directory is empty, or holds an unfinished restore of the
  * same names. The check changes nothing. restore_target_enter() does this check
- * too.
- */
+ * too. */
 RFS_MUST_USE int restore_target_check(struct restore_target *target);
 RFS_MUST_USE int restore_target_enter(struct restore_target *target);
 RFS_MUST_USE int restore_target_filled(const struct restore_target *target,
 				       bool is_whole);
-/*
- * Removes the extended attribute that marks the directory as being restored.
+/* Removes the extended attribute that marks the directory as being restored.
  * `saved` is the directory's entry in the backup. If that entry has such a mark
- * itself, the attribute stays.
- */
+ * itself, the attribute stays. */
 RFS_MUST_USE int restore_target_end(const struct restore_target *target,
 				    const struct manifest_entry *saved);
 
-/*
- * Connects to the cluster, and fails if no backup at all could be restored into
- * the directory `path`. Changes nothing.
- */
+/* Connects to the cluster, and fails if no backup at all could be restored into
+ * the directory `path`. Changes nothing. */
 RFS_MUST_USE int restore_target_probe(struct cli *cli, const char *path);
 
-/*
- * Lets only the caller enter a directory, and keeps new files from inheriting
- * attributes from it.
- */
+/* Lets only the caller enter a directory, and keeps new files from inheriting
+ * attributes from it. */
 RFS_MUST_USE enum rfs_err restore_target_make_private(struct handle *dir);
 /* Remove the ACL that a new file has inherited from its directory. */
 RFS_MUST_USE enum rfs_err restore_target_disinherit(const struct handle *file);

@@ -19,10 +19,8 @@ struct scratch_key {
 	uint8_t data[SCRATCH_KEY_MAX];
 };
 
-/*
- * One key of the map with its value. Set `value` to NULL before the record's
- * first use, and free() it after the last use.
- */
+/* One key of the map with its value. Set `value` to NULL before the record's
+ * first use, and free() it after the last use. */
 struct scratch_record {
 	struct scratch_key key;
 	char *value; /* `bytes` bytes, followed by a NUL */
@@ -36,10 +34,8 @@ struct scratch *scratch_new(void);
 void scratch_free(struct scratch *scratch);
 bool scratch_has_failed(const struct scratch *scratch);
 
-/*
- * Makes a key from a letter, which names a table within the map, and a number.
- * The keys of one table sort by their numbers.
- */
+/* Makes a key from a letter, which names a table within the map, and a number.
+ * The keys of one table sort by their numbers. */
 struct scratch_key scratch_key_of(char table, uint64_t number);
 void scratch_key_add(struct scratch_key *key, const void *data, size_t bytes);
 void scratch_key_add_number(struct scratch_key *key, uint64_t number);
@@ -47,27 +43,20 @@ void scratch_key_add_number(struct scratch_key *key, uint64_t number);
 /* Stores a value under the key. An empty value removes the key. */
 void scratch_put(struct scratch *scratch, const struct scratch_key *key,
 		 const void *value, size_t bytes);
-/*
- * Looks up record->key, and fills in the value. Returns false if the key is
- * absent.
- */
+/* Looks up record->key, and fills in the value. Returns false if the key is
+ * absent. */
 bool scratch_get(struct scratch *scratch, struct scratch_record *record);
-/*
- * Advances *record to the next larger key, which must begin with the same
+/* Advances *record to the next larger key, which must begin with the same
  * prefix_bytes bytes as the present key. Returns false if there is no such key.
  */
 bool scratch_next(struct scratch *scratch, struct scratch_record *record,
 		  size_t prefix_bytes);
 
-/*
- * Opens a further temporary file, in $TMPDIR or /var/tmp. Prints the error and
- * returns NULL on failure.
- */
+/* Opens a further temporary file, in $TMPDIR or /var/tmp. Prints the error and
+ * returns NULL on failure. */
 FILE *scratch_open_file(void);
-/*
- * Prints a message for `error`, the errno of a failed operation on a file from
- * scratch_open_file().
- */
+/* Prints a message for `error`, the errno of a failed operation on a file from
+ * scratch_open_file(). */
 void scratch_say(int error);
 
 #endif

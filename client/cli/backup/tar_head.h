@@ -1,5 +1,4 @@
-/*
- * Formats the headers of one tar member, in the pax format of POSIX. Only
+/* Formats the headers of one tar member, in the pax format of POSIX. Only
  * records that both GNU tar and bsdtar read are used: SCHILY.xattr, SCHILY.acl
  * and GNU.sparse 1.0.
  *
@@ -29,10 +28,8 @@ struct tar_member {
  * NULL if memory is lacking. The caller frees them. */
 char *tar_head_format(const struct tar_member *member, size_t *bytes);
 
-/*
- * Returns true if this header's checksum is right, and has the notation that
- * tar_head_format() uses.
- */
+/* Returns true if this header's checksum is right, and has the notation that
+ * tar_head_format() uses. */
 bool tar_head_is_sound(const char block[TAR_BLOCK_BYTES]);
 
 /* The mtime field of a header, in seconds. */

@@ -20,8 +20,7 @@ bool tar_in_head(struct backup_in *in, struct manifest *manifest);
  * error, or if take returned false. */
 bool tar_in_names(struct backup_in *in, manifest_take *take, void *ctx);
 
-/*
- * Opens a stream on the backup's inventory (inventory.h), which lies at `place`
+/* Opens a stream on the backup's inventory (inventory.h), which lies at `place`
  * in the archive. Returns NULL if no copy of the inventory has the right CRC.
  */
 FILE *tar_in_open(struct backup_in *in, const struct manifest_place *place);
@@ -31,12 +30,10 @@ FILE *tar_in_open(struct backup_in *in, const struct manifest_place *place);
 typedef bool tar_in_take(void *ctx, uint64_t offset, const void *data,
 			 size_t bytes);
 
-/*
- * Passes the content of a file in this archive to `take`, which may be NULL.
+/* Passes the content of a file in this archive to `take`, which may be NULL.
  * Returns NULL if all of the content was taken and matches the manifest's hash;
  * otherwise a text that describes the fault. It is fastest if files are read in
- * the order of entry->at.
- */
+ * the order of entry->at. */
 const char *tar_in_content(struct backup_in *in,
 			   const struct manifest_entry *entry,
 			   tar_in_take *take, void *ctx);

@@ -37,12 +37,10 @@ bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
 /* The offset of the next member. */
 uint64_t tar_out_at(struct tar_out *tar);
 
-/*
- * Widens the data ranges of a sparse file to whole tar blocks, in place, and
+/* Widens the data ranges of a sparse file to whole tar blocks, in place, and
  * returns how many ranges remain. This is needed because GNU tar reads each
  * range from the start of a block, and bsdtar from the end of the previous
- * range. They agree only on whole blocks.
- */
+ * range. They agree only on whole blocks. */
 size_t tar_out_align(struct raftfs_stretch *stretches, size_t count,
 		     uint64_t size);
 
@@ -54,25 +52,20 @@ bool tar_out_entry(struct tar_out *tar, const struct manifest_entry *entry,
 		   const struct raftfs_stretch *stretches, size_t count,
 		   const char *link);
 
-/*
- * Writes the next bytes of the file whose header was written last. All its data
+/* Writes the next bytes of the file whose header was written last. All its data
  * must follow that header, in order; for a sparse file, only its data ranges.
  */
 bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
 		  size_t bytes);
 
-/*
- * Takes back the member of this file, whose data is incomplete. A pipe or tape
+/* Takes back the member of this file, whose data is incomplete. A pipe or tape
  * cannot be rewound. There the member is filled with zeros, and followed by a
- * dangling symbolic link of the same name, which replaces it on extraction.
- */
+ * dangling symbolic link of the same name, which replaces it on extraction. */
 bool tar_out_withdraw(struct tar_out *tar, const struct manifest_entry *entry);
 
-/*
- * Ends the archive: writes all copies of its metadata, and the last member.
+/* Ends the archive: writes all copies of its metadata, and the last member.
  * `records` has the inventory, and `names` the manifest's lines. Sets
- * head->inventory. The caller must still call backup_out_finish().
- */
+ * head->inventory. The caller must still call backup_out_finish(). */
 bool tar_out_end(struct tar_out *tar, struct manifest_head *head, FILE *records,
 		 FILE *names);
 

@@ -1,7 +1,5 @@
-/*
- * The option --at, with which a command reads the file tree as it was in a
- * snapshot or at an earlier time.
- */
+/* The option --at, with which a command reads the file tree as it was in a
+ * snapshot or at an earlier time. */
 #ifndef RAFTFS_CLIENT_CLI_FILES_AT_H
 #define RAFTFS_CLIENT_CLI_FILES_AT_H
 
@@ -12,10 +10,8 @@
  * exit code. */
 RFS_MUST_USE int at_enter(struct cli *cli, const char *name_or_time);
 
-/*
- * Connects to the cluster. If --at was given, it then switches to that earlier
- * tree with at_enter(). Returns the exit code.
- */
+/* Connects to the cluster. If --at was given, it then switches to that earlier
+ * tree with at_enter(). Returns the exit code. */
 RFS_MUST_USE int at_open(struct cli *cli);
 
 #endif

@@ -1,16 +1,12 @@
-/*
- * `raftfs snapshot forget`: immediately drops the past states of the file tree
- * that the cluster keeps for its retention period.
- */
+/* `raftfs snapshot forget`: immediately drops the past states of the file tree
+ * that the cluster keeps for its retention period. */
 #ifndef RAFTFS_CLIENT_CLI_FILES_FORGET_H
 #define RAFTFS_CLIENT_CLI_FILES_FORGET_H
 
 #include "client/cli/cli.h"
 
-/*
- * Drops the past states, and prints what else may still hold deleted data.
- * cli->fs must be open. Returns the exit code.
- */
+/* Drops the past states, and prints what else may still hold deleted data.
+ * cli->fs must be open. Returns the exit code. */
 RFS_MUST_USE int forget_run(struct cli *cli);
 
 #endif

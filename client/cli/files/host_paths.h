@@ -1,5 +1,4 @@
-/*
- * Protects a user who gives a path of this host where the command expects a
+/* Protects a user who gives a path of this host where the command expects a
  * path of the cluster.
  *
  * A path of the cluster begins at the cluster's root, whatever the working
@@ -14,16 +13,13 @@
 
 #include "client/cli/cli.h"
 
-/*
- * Connects like cli_open(), for a command that changes files. It also checks
+/* Connects like cli_open(), for a command that changes files. It also checks
  * that the user has not meant `paths` as paths of this host. NULL entries in
- * `paths` are skipped. Call it before at_enter().
- */
+ * `paths` are skipped. Call it before at_enter(). */
 RFS_MUST_USE int host_paths_open(struct cli *cli, char *const *paths,
 				 int count);
 
-/*
- * Connects like cli_open(), and converts `given`, which may be a path on a
+/* Connects like cli_open(), and converts `given`, which may be a path on a
  * mount, to a path of the cluster. The path need not exist. A path that is not
  * on a mount, or that begins with "/./", is already a path of the cluster.
  *

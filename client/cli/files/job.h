@@ -16,10 +16,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/*
- * When the guard, the process that supervises the job, sends it SIGTERM and
- * SIGKILL. Both are times of clock_boot_ns().
- */
+/* When the guard, the process that supervises the job, sends it SIGTERM and
+ * SIGKILL. Both are times of clock_boot_ns(). */
 struct job_limits {
 	int64_t term_boot_ns;
 	int64_t kill_boot_ns;
@@ -33,23 +31,17 @@ struct job {
 enum job_state {
 	JOB_RUNS,
 	JOB_ENDED,
-	/*
-	 * The job was killed at its time limits, because its lock could have
-	 * expired.
-	 */
+	/* The job was killed at its time limits, because its lock could have
+	 * expired. */
 	JOB_EXPIRED,
 };
 
-/*
- * Starts the command under a supervising process, the guard. Returns false and
- * sets errno on failure.
- */
+/* Starts the command under a supervising process, the guard. Returns false and
+ * sets errno on failure. */
 bool job_start(struct job *job, char **command, struct job_limits limits);
 
-/*
- * Sends new time limits to the process that supervises the job. A signal_number
- * other than 0 is passed on to the command.
- */
+/* Sends new time limits to the process that supervises the job. A signal_number
+ * other than 0 is passed on to the command. */
 void job_tell(struct job *job, struct job_limits limits, int signal_number);
 
 /* Waits at most wait_ms for the job to end. *status gets the command's status,

@@ -1,7 +1,5 @@
-/*
- * Applies a MODE argument of chmod(1), such as "640", "u+x,go-w", "a=rX" or
- * "g=u". No I/O.
- */
+/* Applies a MODE argument of chmod(1), such as "640", "u+x,go-w", "a=rX" or
+ * "g=u". No I/O. */
 #ifndef RAFTFS_CLIENT_CLI_FILES_MODE_CHANGE_H
 #define RAFTFS_CLIENT_CLI_FILES_MODE_CHANGE_H
 

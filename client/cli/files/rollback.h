@@ -1,5 +1,4 @@
-/*
- * Restores a file or a tree from a snapshot or another earlier state, with
+/* Restores a file or a tree from a snapshot or another earlier state, with
  * ordinary file operations.
  *
  * Files that have not changed are left alone. Each other file is first made as
@@ -17,26 +16,20 @@
 #include "client/cli/files/rollback_undo.h"
 #include "client/tree/handle.h"
 
-/*
- * Callbacks with which `raftfs undelete` supplies the files to restore, which
+/* Callbacks with which `raftfs undelete` supplies the files to restore, which
  * come from several earlier states of the tree. These names are only added:
  * nothing is replaced or removed, and an existing directory keeps its
- * attributes. Any thread may call the callbacks.
- */
+ * attributes. Any thread may call the callbacks. */
 struct rollback_choice {
-	/*
-	 * Lists, sorted, the names to restore from the directory `dir` of the
+	/* Lists, sorted, the names to restore from the directory `dir` of the
 	 * earlier tree. Some files are "late": they must be restored after
 	 * everything else below that directory. If is_late is true, only the
-	 * late files are listed; if false, only the others.
-	 */
+	 * late files are listed; if false, only the others. */
 	enum rfs_err (*list)(const void *ctx, uint64_t dir, bool is_late,
 			     struct listing *names);
-	/*
-	 * The file `ino` of the earlier tree may have to be restored as a hard
+	/* The file `ino` of the earlier tree may have to be restored as a hard
 	 * link to an existing file. Returns that existing file's inode number,
-	 * or 0 if no link is to be made.
-	 */
+	 * or 0 if no link is to be made. */
 	uint64_t (*find_twin)(const void *ctx, uint64_t ino);
 	const void *ctx;
 };
@@ -47,24 +40,18 @@ struct rollback_order {
 	bool keeps_new;	      /* keep names that the earlier tree lacks */
 	bool must_be_new;     /* path must not exist */
 	struct rollback_undo undo;
-	/*
-	 * Selects the names to restore, for an undelete. NULL restores the
-	 * whole source.
-	 */
+	/* Selects the names to restore, for an undelete. NULL restores the
+	 * whole source. */
 	const struct rollback_choice *choice;
 };
 
-/*
- * On a terminal, counts what a restore of the whole tree would change, and asks
- * the user to confirm. Returns the exit code.
- */
+/* On a terminal, counts what a restore of the whole tree would change, and asks
+ * the user to confirm. Returns the exit code. */
 RFS_MUST_USE int rollback_ask(struct cli *cli,
 			      const struct rollback_order *order);
 
-/*
- * Restores order->source to order->path. Prints each failure, and a summary.
- * Returns the exit code.
- */
+/* Restores order->source to order->path. Prints each failure, and a summary.
+ * Returns the exit code. */
 RFS_MUST_USE int rollback_run(struct cli *cli,
 			      const struct rollback_order *order);
 

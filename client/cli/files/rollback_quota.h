@@ -9,27 +9,21 @@
 
 #include "client/tree/handle.h"
 
-/*
- * Reads the quota to which the file is charged. quota->ino is 0 if there is
- * none.
- */
+/* Reads the quota to which the file is charged. quota->ino is 0 if there is
+ * none. */
 RFS_MUST_USE enum rfs_err rollback_quota_read(const struct handle *file,
 					      struct raftfs_quota *quota);
 
-/*
- * Call before a directory's files are restored. `then` is the directory in the
+/* Call before a directory's files are restored. `then` is the directory in the
  * snapshot, and `now` the present one. *due gets the quota to set afterwards;
- * due->ino is 0 if there is none.
- */
+ * due->ino is 0 if there is none. */
 RFS_MUST_USE enum rfs_err rollback_quota_begin(const struct handle *then,
 					       const struct handle *now,
 					       struct raftfs_quota *due);
 
-/*
- * Call it when a restore is undone. The restore may have given the directory a
+/* Call it when a restore is undone. The restore may have given the directory a
  * quota, into which the earlier files need not fit. So this removes the quota
- * if the directory had none before the restore.
- */
+ * if the directory had none before the restore. */
 RFS_MUST_USE enum rfs_err rollback_quota_undo(const struct handle *then,
 					      const struct handle *now);
 

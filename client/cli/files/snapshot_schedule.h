@@ -19,15 +19,11 @@ void snapshot_schedule_name(enum schedule_kind kind, int64_t time_ns,
 /* Returns true if this is the name of a scheduled snapshot. */
 bool snapshot_schedule_owns(const char *name);
 
-/*
- * Runs `raftfs snapshot schedule [KIND=COUNT... | off]`; `operands` ends with
- * NULL. Returns an exit code.
- */
+/* Runs `raftfs snapshot schedule [KIND=COUNT... | off]`; `operands` ends with
+ * NULL. Returns an exit code. */
 int snapshot_schedule_set(struct cli *cli, char **operands);
-/*
- * Runs `raftfs snapshot run`: creates the snapshots that are due, and removes
- * expired ones. Returns an exit code.
- */
+/* Runs `raftfs snapshot run`: creates the snapshots that are due, and removes
+ * expired ones. Returns an exit code. */
 int snapshot_schedule_run(struct cli *cli);
 
 #endif

@@ -20,50 +20,34 @@
 #include "client/cli/files/undelete_tree.h"
 #include "common/units.h"
 
-/*
- * If two names were removed further apart in time than this, they belong to
+/* If two names were removed further apart in time than this, they belong to
  * separate deletions by the user. The value equals a mount's default time limit
- * for a call that waits for the cluster.
- */
+ * for a call that waits for the cluster. */
 #define UNDELETE_PAUSE_NS (30 * NS_PER_SEC)
 
 struct undelete_choice {
-	/*
-	 * Input: restore all that was deleted since this cluster time. With 0,
+	/* Input: restore all that was deleted since this cluster time. With 0,
 	 * only the last deletion is restored. The caller sets this field, and
-	 * zeroes the rest.
-	 */
+	 * zeroes the rest. */
 	int64_t since_ns;
 
-	/*
-	 * The number of names chosen for restoring, including those that are
-	 * back already.
-	 */
+	/* The number of names chosen for restoring, including those that are
+	 * back already. */
 	uint64_t chosen_count;
-	/*
-	 * The number of deleted names that are not restored, because another
-	 * file has that name now.
-	 */
+	/* The number of deleted names that are not restored, because another
+	 * file has that name now. */
 	uint64_t taken_count;
-	/*
-	 * The number of names that stay deleted because they were removed
-	 * before the chosen deletion.
-	 */
+	/* The number of names that stay deleted because they were removed
+	 * before the chosen deletion. */
 	uint64_t earlier_count;
-	/*
-	 * The newest of the removals counted in earlier_count happened after
-	 * this cluster time.
-	 */
+	/* The newest of the removals counted in earlier_count happened after
+	 * this cluster time. */
 	int64_t earlier_ns;
-	/*
-	 * The number of names that a program seems to have removed in its
-	 * normal work, and not a user.
-	 */
+	/* The number of names that a program seems to have removed in its
+	 * normal work, and not a user. */
 	uint64_t tidied_count;
-	/*
-	 * The oldest of the removals counted in tidied_count happened after
-	 * this cluster time.
-	 */
+	/* The oldest of the removals counted in tidied_count happened after
+	 * this cluster time. */
 	int64_t tidied_ns;
 	uint64_t others_count; /* names that belong to other users */
 	/* True if some program was creating files during the deletion. */
@@ -72,19 +56,15 @@ struct undelete_choice {
 	struct table sources;
 };
 
-/*
- * Sets is_chosen in the names of the tree that are to be restored. tree->target
+/* Sets is_chosen in the names of the tree that are to be restored. tree->target
  * must be set. Errors come only from the cluster. Call undelete_choice_free()
- * in any case, before the tree is freed.
- */
+ * in any case, before the tree is freed. */
 RFS_MUST_USE enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 					       struct undelete_tree *tree);
 void undelete_choice_free(struct undelete_choice *choice);
 
-/*
- * Returns the callbacks through which rollback_run() restores the chosen names.
- * They point into *choice, which must stay valid.
- */
+/* Returns the callbacks through which rollback_run() restores the chosen names.
+ * They point into *choice, which must stay valid. */
 struct rollback_choice
 undelete_choice_for_rollback(const struct undelete_choice *choice);
 

@@ -1,5 +1,4 @@
-/*
- * The tree of names that `raftfs undelete PATH` considers: those on the way to
+/* The tree of names that `raftfs undelete PATH` considers: those on the way to
  * PATH, and those below it. Each name has the file that bears it now, and the
  * last deleted file that bore it.
  *
@@ -20,76 +19,56 @@ struct undelete_name {
 	char *name;
 	/* The present file; ino is 0 if there is none. */
 	struct raftfs_attr now;
-	/*
-	 * The last deleted file of this name; attr.ino is 0 if there is none.
-	 * Of the strings in this struct, only `at` is set.
-	 */
+	/* The last deleted file of this name; attr.ino is 0 if there is none.
+	 * Of the strings in this struct, only `at` is set. */
 	struct version then;
 	struct undelete_name **children; /* sorted by name */
 	size_t child_count;
-	/*
-	 * True if this name is the path that the user asked for, or lies below
+	/* True if this name is the path that the user asked for, or lies below
 	 * that path. If that path is a database file, this is also true for its
-	 * journal.
-	 */
+	 * journal. */
 	bool is_inside;
 	bool was_moved; /* A file that had this name was renamed. */
 	/* The directory holds the volumes of a CSI or Docker volume driver. */
 	bool is_pool;
-	/*
-	 * The directory is a volume of a CSI or Docker volume driver: it
-	 * contains the file in which the driver describes a volume.
-	 */
+	/* The directory is a volume of a CSI or Docker volume driver: it
+	 * contains the file in which the driver describes a volume. */
 	bool is_volume;
-	/*
-	 * The directory was deleted, and another user has made a new one of
-	 * this name.
-	 */
+	/* The directory was deleted, and another user has made a new one of
+	 * this name. */
 	bool is_foreign;
 
-	/*
-	 * undelete_choice_make() sets the remaining fields. is_chosen means
-	 * that the name is to be restored.
-	 */
+	/* undelete_choice_make() sets the remaining fields. is_chosen means
+	 * that the name is to be restored. */
 	bool is_chosen;
-	/*
-	 * True if a program seems to have removed this name as part of its
+	/* True if a program seems to have removed this name as part of its
 	 * normal work. The name then does not count as part of the deletion
-	 * that is to be undone.
-	 */
+	 * that is to be undone. */
 	bool is_tidied;
 	bool is_late; /* restore it after all else in its directory */
-	/*
-	 * The deleted file of this name may still exist under another name.
+	/* The deleted file of this name may still exist under another name.
 	 * This is its present inode, to which the name is then restored as a
-	 * hard link; otherwise 0.
-	 */
+	 * hard link; otherwise 0. */
 	uint64_t twin;
 	struct table_link link;
 };
 
-/*
- * The last change of one file that has, or had, a name at or below the path
- * that the user asked for.
- */
+/* The last change of one file that has, or had, a name at or below the path
+ * that the user asked for. */
 struct undelete_change {
 	const struct undelete_name *name;
 	uint64_t ino; /* the file's own inode number */
 	int64_t ctime_ns, mtime_ns;
-	/*
-	 * The time of the last saved state of the tree that still has the file;
+	/* The time of the last saved state of the tree that still has the file;
 	 * INT64_MAX if the file still exists. The time is on the cluster's
-	 * internal scale.
-	 */
+	 * internal scale. */
 	int64_t stamp_ns;
 	/* The file was deleted at this cluster time or earlier; 0 if it was not
 	 * deleted. */
 	int64_t deleted_by_ns;
-	/*
-	 * Changes that follow each other closely form a series. These are the
+	/* Changes that follow each other closely form a series. These are the
 	 * first and the last ctime in this change's series.
-	 * undelete_work_sort() sets them.
-	 */
+	 * undelete_work_sort() sets them. */
 	int64_t run_start_ns, run_end_ns;
 };
 
@@ -107,11 +86,9 @@ struct undelete_tree {
 	enum rfs_err err; /* the first error of undelete_tree_find_beside() */
 };
 
-/*
- * Reads the present and the deleted names on the way to `path` and below it.
+/* Reads the present and the deleted names on the way to `path` and below it.
  * `path` is a path of the cluster, from host_paths_resolve(). Prints a failure,
- * and returns the exit code. Call undelete_tree_free() in any case.
- */
+ * and returns the exit code. Call undelete_tree_free() in any case. */
 RFS_MUST_USE int undelete_tree_read(struct undelete_tree *tree, struct cli *cli,
 				    const char *path);
 void undelete_tree_free(struct undelete_tree *tree);
@@ -120,12 +97,10 @@ void undelete_tree_free(struct undelete_tree *tree);
 struct undelete_name *undelete_tree_find(const struct undelete_name *dir,
 					 const char *name);
 
-/*
- * Looks up `name` in the tree as it was just before the file `other` was
+/* Looks up `name` in the tree as it was just before the file `other` was
  * deleted. That is the last saved state of the tree that still has `other`.
  * Returns false if that state lacks `name`. *attr then describes the nearest
- * directory above `name`.
- */
+ * directory above `name`. */
 bool undelete_tree_find_beside(struct undelete_tree *tree,
 			       const struct undelete_name *other,
 			       const struct undelete_name *name,

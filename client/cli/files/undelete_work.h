@@ -1,5 +1,4 @@
-/*
- * Distinguishes the removals that a program makes in its normal work from a
+/* Distinguishes the removals that a program makes in its normal work from a
  * user's deletion.
  *
  * `rm -r` only removes names. A working program also makes files, or renames
@@ -13,10 +12,8 @@
 
 #include "client/cli/files/undelete_tree.h"
 
-/*
- * The cluster keeps earlier states of the tree at intervals. A step is the set
- * of names that were removed between two consecutive states.
- */
+/* The cluster keeps earlier states of the tree at intervals. A step is the set
+ * of names that were removed between two consecutive states. */
 struct undelete_step {
 	struct undelete_name *const *names;
 	size_t count;
@@ -24,43 +21,33 @@ struct undelete_step {
 	int64_t end_ns;
 };
 
-/*
- * A step is a group of names that were removed between the same two kept states
+/* A step is a group of names that were removed between the same two kept states
  * of the tree. Returns the step that begins with names[0]. `names` must be
- * sorted by then.stamp_ns, the time of the last state that has the name.
- */
+ * sorted by then.stamp_ns, the time of the last state that has the name. */
 struct undelete_step undelete_work_step(struct undelete_name *const *names,
 					size_t count);
 
-/*
- * Sorts tree->changes, and groups changes that follow each other closely into
- * series. Call it once, before the functions below.
- */
+/* Sorts tree->changes, and groups changes that follow each other closely into
+ * series. Call it once, before the functions below. */
 void undelete_work_sort(struct undelete_tree *tree);
 
 enum undelete_work {
 	UNDELETE_WORK_NONE,
 	UNDELETE_WORK_GOES_ON,
-	/*
-	 * A program created files between the two removals, but it had stopped
-	 * before the later removal.
-	 */
+	/* A program created files between the two removals, but it had stopped
+	 * before the later removal. */
 	UNDELETE_WORK_ENDED,
 };
 
-/*
- * Tells whether a program was creating or renaming files between the removals
- * of `step` and the removal of `later`.
- */
+/* Tells whether a program was creating or renaming files between the removals
+ * of `step` and the removal of `later`. */
 enum undelete_work undelete_work_between(struct undelete_tree *tree,
 					 const struct undelete_step *step,
 					 const struct undelete_name *later);
 
-/*
- * Returns true if a program has probably removed the names of `step` as part of
+/* Returns true if a program has probably removed the names of `step` as part of
  * its normal work. The sign of that is a short burst of files created or
- * renamed below `dir`, at the time of the removals.
- */
+ * renamed below `dir`, at the time of the removals. */
 bool undelete_work_explains(struct undelete_tree *tree,
 			    const struct undelete_step *step,
 			    const struct undelete_name *dir);

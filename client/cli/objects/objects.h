@@ -1,7 +1,5 @@
-/*
- * The subcommands of `raftfs objects`, which manages the object store. Each
- * returns an exit code.
- */
+/* The subcommands of `raftfs objects`, which manages the object store. Each
+ * returns an exit code. */
 #ifndef RAFTFS_CLIENT_CLI_OBJECTS_OBJECTS_H
 #define RAFTFS_CLIENT_CLI_OBJECTS_OBJECTS_H
 

@@ -5,16 +5,13 @@
 
 #include "client/cli/setup/newhost.h"
 
-/*
- * Returns true if this host is certainly a copy, and the real node is on
+/* Returns true if this host is certainly a copy, and the real node is on
  * another host. Either the members tell this host's raftd so, or another host
  * answers at the node's address. A copy of a node that is down may be missed.
- * Blocks for a few seconds at most.
- */
+ * Blocks for a few seconds at most. */
 bool clone_is_proved(const struct newhost *host);
 
-/*
- * Returns true if this host may be a copy of the real node. That is ruled out
+/* Returns true if this host may be a copy of the real node. That is ruled out
  * only if a raftd runs here that is connected to a member in both directions.
  */
 bool clone_is_possible(const struct newhost *host);

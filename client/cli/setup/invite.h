@@ -1,7 +1,5 @@
-/*
- * Invites hosts to join the cluster, as nodes or as clients. It asks storaged
- * for join tokens, and prints the commands to paste on the new host.
- */
+/* Invites hosts to join the cluster, as nodes or as clients. It asks storaged
+ * for join tokens, and prints the commands to paste on the new host. */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_INVITE_H
 #define RAFTFS_CLIENT_CLI_SETUP_INVITE_H
 
@@ -41,10 +39,8 @@ RFS_MUST_USE int invite_make(struct cli *cli, const char *what,
 			     DistributedFs__EnrollRequest *asked,
 			     struct invite *invite);
 
-/*
- * Parses the value of --expires into invite->lifetime_ns. Returns false if the
- * value is invalid.
- */
+/* Parses the value of --expires into invite->lifetime_ns. Returns false if the
+ * value is invalid. */
 bool invite_take_lifetime(struct invite *invite, const char *value);
 
 /* Prints the join command below the text `lead`. With --json it prints an
@@ -52,26 +48,20 @@ bool invite_take_lifetime(struct invite *invite, const char *value);
 void invite_print(const struct cli *cli, const struct invite *invite,
 		  bool is_quiet, const char *lead);
 
-/*
- * A hint for users about `-o fast`. Its number of seconds must equal that in
- * docs/MOUNTING.md.
- */
+/* A hint for users about `-o fast`. Its number of seconds must equal that in
+ * docs/MOUNTING.md. */
 #define INVITE_EXPLAIN_FAST                                                    \
 	"With -o fast, a power cut of the mounting host can lose its last 6 "  \
 	"s of\n"                                                               \
 	"changes that were not synced. Leave it out for NFS exports and "      \
 	"guests.\n"
 
-/*
- * Ends `init` and `join`: prints how many failures the cluster survives, and
- * the command that the user should run next. Returns an exit code.
- */
+/* Ends `init` and `join`: prints how many failures the cluster survives, and
+ * the command that the user should run next. Returns an exit code. */
 RFS_MUST_USE int invite_print_next(struct cli *cli, const char *what);
 
-/*
- * Waits until this host's node serves requests and reaches a majority of the
- * nodes. Returns an exit code.
- */
+/* Waits until this host's node serves requests and reaches a majority of the
+ * nodes. Returns an exit code. */
 RFS_MUST_USE int invite_await_cluster(struct cli *cli, const char *what);
 
 #endif

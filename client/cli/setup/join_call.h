@@ -1,7 +1,5 @@
-/*
- * Sends one request from a host that wants to join to a node of the cluster.
- * storaged/enroll/joins.h has the node's side.
- */
+/* Sends one request from a host that wants to join to a node of the cluster.
+ * storaged/enroll/joins.h has the node's side. */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_JOIN_CALL_H
 #define RAFTFS_CLIENT_CLI_SETUP_JOIN_CALL_H
 
@@ -39,10 +37,8 @@ RFS_MUST_USE enum rfs_err join_call_connect(struct join_call *call);
 RFS_MUST_USE enum rfs_err join_call_ask(struct join_call *call,
 					DistributedFs__JoinRequest request);
 
-/*
- * Frees the connection. Call it after each join_call_connect(), whatever that
- * returned.
- */
+/* Frees the connection. Call it after each join_call_connect(), whatever that
+ * returned. */
 void join_call_close(struct join_call *call);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * Creates the files of a host that founds or joins a cluster: its key and
+/* Creates the files of a host that founds or joins a cluster: its key and
  * raftfs.conf.
  *
  * The key is made first, and the configuration last; each appears whole or not
@@ -35,52 +34,37 @@ struct newhost {
 	bool has_two_roles;
 	bool has_role; /* an option or the cluster has set node.role */
 	bool founds;   /* the node is the first of a new cluster */
-	/*
-	 * The command gives the host a new identity. So it is no error if the
+	/* The command gives the host a new identity. So it is no error if the
 	 * present key is lost, or if the options differ from the configuration.
 	 */
 	bool gives_up_key;
-	/*
-	 * The host's present node is being replaced by a node of another
-	 * cluster, on the same disks.
-	 */
+	/* The host's present node is being replaced by a node of another
+	 * cluster, on the same disks. */
 	bool is_replaced;
-	/*
-	 * The file data (chunks) that an earlier node has left in chunk_dir may
+	/* The file data (chunks) that an earlier node has left in chunk_dir may
 	 * stay. It stays only if the cluster that this host joins confirms that
-	 * the data belongs to that cluster.
-	 */
+	 * the data belongs to that cluster. */
 	bool may_keep_chunks;
-	/*
-	 * Set by --force: the chunks that any node has left in chunk_dir may be
-	 * set aside.
-	 */
+	/* Set by --force: the chunks that any node has left in chunk_dir may be
+	 * set aside. */
 	bool clears_chunk_dir;
 
-	/*
-	 * The host's configuration, set by newhost_open(). If is_configured is
-	 * false, it has only the path, the locations of files, and the user.
-	 */
+	/* The host's configuration, set by newhost_open(). If is_configured is
+	 * false, it has only the path, the locations of files, and the user. */
 	struct config config;
 	bool is_configured;
-	/*
-	 * The description of the node that the host has been so far: from
-	 * raftfs.conf, with the later changes from members.conf.
-	 */
+	/* The description of the node that the host has been so far: from
+	 * raftfs.conf, with the later changes from members.conf. */
 	struct config_node former;
-	/*
-	 * True if config.data_dir is not the data_dir of the host's former
-	 * node.
-	 */
+	/* True if config.data_dir is not the data_dir of the host's former
+	 * node. */
 	bool has_changed_data_dir;
 	struct node_key key;
 	bool is_key_saved;
 	bool is_key_new;
-	/*
-	 * Set by newhost_next_key(): the file that holds the new `key` until it
+	/* Set by newhost_next_key(): the file that holds the new `key` until it
 	 * is installed, and the public key that it replaces. Otherwise
-	 * next_key_file is "".
-	 */
+	 * next_key_file is "". */
 	char next_key_file[CONFIG_PATH_MAX + 16];
 	uint8_t previous_key[KEY_PUBLIC_BYTES];
 	int lock_fd;
@@ -92,45 +76,35 @@ struct newhost {
 struct newhost *newhost_new(const char *command);
 void newhost_free(struct newhost *host);
 
-/*
- * Handles one option of NEWHOST_OPTIONS or NEWHOST_DATA_OPTIONS, or 'W' for
- * --witness. Returns false if its value is invalid.
- */
+/* Handles one option of NEWHOST_OPTIONS or NEWHOST_DATA_OPTIONS, or 'W' for
+ * --witness. Returns false if its value is invalid. */
 bool newhost_option(struct newhost *host, int letter, const char *value);
 
-/*
- * Reads the host's configuration, if any, and loads or generates its key.
+/* Reads the host's configuration, if any, and loads or generates its key.
  * Writes nothing. Refuses a faulty configuration, and one that contradicts the
- * options.
- */
+ * options. */
 RFS_MUST_USE int newhost_open(struct newhost *host, const struct cli *cli);
 
-/*
- * Switches the host to the data directories that the options name. The earlier
- * disks may be dead, so they are not touched.
- */
+/* Switches the host to the data directories that the options name. The earlier
+ * disks may be dead, so they are not touched. */
 void newhost_change_dirs(struct newhost *host);
 
 /* Has a node run in this directory? */
 bool newhost_has_data(const char *data_dir);
 
-/*
- * Returns true if no node has run in data_dir. Also returns true if a node has
- * run there, but was never contacted by a leader.
- */
+/* Returns true if no node has run in data_dir. Also returns true if a node has
+ * run there, but was never contacted by a leader. */
 bool newhost_is_empty(const struct newhost *host);
 
 /* Returns true if the configured node runs and has found that its log is
  * gone. */
 bool newhost_has_lost_log(const struct newhost *host);
 
-/*
- * Completes host->node for a new node. `address` is the default address, or "".
+/* Completes host->node for a new node. `address` is the default address, or "".
  * Refuses ports that others use. Also refuses the data of an earlier node,
  * unless the new node replaces that node. In that case, values that the options
  * leave out are copied from the earlier node. Its address is copied only if the
- * host still has that address.
- */
+ * host still has that address. */
 RFS_MUST_USE int newhost_describe(struct newhost *host, const char *address);
 
 RFS_MUST_USE int newhost_save_key(struct newhost *host);
@@ -142,32 +116,24 @@ void newhost_drop_key(struct newhost *host);
  * key is used. */
 RFS_MUST_USE int newhost_next_key(struct newhost *host, const char *ending);
 bool newhost_has_next_key(const struct newhost *host, const char *ending);
-/*
- * Goes back to the host's present key: undoes newhost_next_key(), and loads the
- * key from key_file again.
- */
+/* Goes back to the host's present key: undoes newhost_next_key(), and loads the
+ * key from key_file again. */
 RFS_MUST_USE int newhost_present_key(struct newhost *host);
-/*
- * Moves the key from newhost_next_key(), if any, to key_file. The file keeps
- * its owner and mode.
- */
+/* Moves the key from newhost_next_key(), if any, to key_file. The file keeps
+ * its owner and mode. */
 RFS_MUST_USE int newhost_install_key(struct newhost *host);
 
-/*
- * Write the key from newhost_next_key() into the node's own section of
+/* Write the key from newhost_next_key() into the node's own section of
  * raftfs.conf, and change nothing else. The first function writes a draft of
- * the file, so that the second needs no free space.
- */
+ * the file, so that the second needs no free space. */
 RFS_MUST_USE int newhost_draft_key_line(const struct newhost *host);
 RFS_MUST_USE int newhost_write_key_line(const struct newhost *host);
 
-/*
- * Writes raftfs.conf from this host's file locations and `text`, and loads it.
+/* Writes raftfs.conf from this host's file locations and `text`, and loads it.
  * A node keeps the settings of the node that it replaces
  * (config_share_merge()). An existing raftfs.conf is kept with the ending
  * ".old". On a client, the existing file is not replaced if it names the same
- * client, key, directory and nodes as the new one.
- */
+ * client, key, directory and nodes as the new one. */
 RFS_MUST_USE int newhost_write(struct newhost *host, const char *text,
 			       bool is_node);
 

@@ -1,7 +1,5 @@
-/*
- * Runs a daemon's program for a single task, directly from a command and
- * without raftfs-supervisor.
- */
+/* Runs a daemon's program for a single task, directly from a command and
+ * without raftfs-supervisor. */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_ONESHOT_H
 #define RAFTFS_CLIENT_CLI_SETUP_ONESHOT_H
 

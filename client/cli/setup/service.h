@@ -15,10 +15,8 @@ RFS_MUST_USE int service_start(const struct newhost *host);
  * exit code. */
 RFS_MUST_USE int service_stop_node(const struct newhost *host);
 
-/*
- * Stops the node, or on a client the daemon that follows cluster time, and
- * keeps it from starting at boot. Returns an exit code.
- */
+/* Stops the node, or on a client the daemon that follows cluster time, and
+ * keeps it from starting at boot. Returns an exit code. */
 RFS_MUST_USE int service_disable(const struct newhost *host);
 
 #endif

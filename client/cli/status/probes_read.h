@@ -25,18 +25,14 @@ struct probes_histogram {
 	uint64_t end_ns[PROBES_BUCKETS_MAX];
 };
 
-/*
- * All counts of one node's probes. The arrays are sorted, and histograms
- * without a sample are left out.
- */
+/* All counts of one node's probes. The arrays are sorted, and histograms
+ * without a sample are left out. */
 struct probes_reading {
 	struct pins pins;
 	bool on;
-	/*
-	 * True if the running probe rtt_tcp is from a release before 0.17.0.
+	/* True if the running probe rtt_tcp is from a release before 0.17.0.
 	 * That probe records only TCP's smoothed round-trip times, not single
-	 * samples.
-	 */
+	 * samples. */
 	bool only_smoothed;
 	size_t histogram_count;
 	struct probes_histogram histograms[PROBES_HISTOGRAMS_MAX];

@@ -4,10 +4,8 @@
 
 #include "client/cli/cli.h"
 
-/*
- * Asks every daemon of the cluster that cli->where names, prints the cluster's
- * health, and returns the matching exit code.
- */
+/* Asks every daemon of the cluster that cli->where names, prints the cluster's
+ * health, and returns the matching exit code. */
 int status_show(struct cli *cli);
 
 /* Call after a request has reached its time limit. If the cluster has no

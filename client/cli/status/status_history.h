@@ -4,11 +4,9 @@
 
 #include "health/collect.h"
 
-/*
- * Prints the recorded faults of `nodes`, which come from target_find(). No
+/* Prints the recorded faults of `nodes`, which come from target_find(). No
  * daemon needs to run. If a node's history cannot be read, it prints the reason
- * and returns CLI_FAILED.
- */
+ * and returns CLI_FAILED. */
 int status_history_show(const struct collect_nodes *nodes, bool as_json);
 
 #endif

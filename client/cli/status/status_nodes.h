@@ -5,10 +5,8 @@
 #include "health/collect.h"
 #include "common/output/json.h"
 
-/*
- * Prints the table of nodes and the table of links on stdout. Unknown values
- * appear as "-".
- */
+/* Prints the table of nodes and the table of links on stdout. Unknown values
+ * appear as "-". */
 void status_nodes_print(const struct collect_nodes *nodes);
 
 /* Writes both tables as the arrays "nodes" and "links" of an open JSON object.

@@ -1,5 +1,4 @@
-/*
- * Computes the rows of `raftfs top` from two successive status reports of the
+/* Computes the rows of `raftfs top` from two successive status reports of the
  * cluster.
  *
  * Daemons report totals since their start, so a rate comes from the difference.
@@ -12,10 +11,8 @@
 #include "health/collect.h"
 #include "client/cli/status/top_table.h"
 
-/*
- * Replaces the rows of all tables. The status `before` was collected
- * interval_ns before the status `now`, and may have no nodes.
- */
+/* Replaces the rows of all tables. The status `before` was collected
+ * interval_ns before the status `now`, and may have no nodes. */
 void top_rates(const struct collect_nodes *before,
 	       const struct collect_nodes *now, int64_t interval_ns,
 	       struct top_table tables[TOP_KINDS]);

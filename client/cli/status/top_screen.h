@@ -8,11 +8,9 @@
 
 struct top_screen;
 
-/*
- * Takes over the terminal. `tables` and `title` must stay valid until
+/* Takes over the terminal. `tables` and `title` must stay valid until
  * top_screen_close(). The key q, and signals that end a program, break `loop`.
- * Returns NULL if stdin or stdout is not a suitable terminal.
- */
+ * Returns NULL if stdin or stdout is not a suitable terminal. */
 struct top_screen *top_screen_open(struct ev_loop *loop,
 				   struct top_table tables[TOP_KINDS],
 				   const char *title);

@@ -57,21 +57,17 @@ struct top_row {
 
 struct top_table {
 	enum top_kind kind;
-	/*
-	 * The column to sort by. Texts sort in ascending order, and numbers in
-	 * descending order.
-	 */
+	/* The column to sort by. Texts sort in ascending order, and numbers in
+	 * descending order. */
 	enum top_field sort;
 	bool reverse;
 	struct top_row *rows;
 	size_t count;
 	size_t capacity;
 
-	/*
-	 * The next three fields are only for the table TOP_LOAD, whose rows can
+	/* The next three fields are only for the table TOP_LOAD, whose rows can
 	 * be grouped. `details` has the ungrouped rows. Those that differ only
-	 * in hidden text columns are summed into one of `rows`.
-	 */
+	 * in hidden text columns are summed into one of `rows`. */
 	unsigned int hidden; /* a bit for each hidden enum top_field */
 	struct top_row *details;
 	size_t detail_count;
@@ -92,11 +88,9 @@ const char *top_table_name(const struct top_table *table);
 /* Adds a row in which only the node is set. The pointer is valid until the next
  * row is added. */
 struct top_row *top_table_add(struct top_table *table, const char *node);
-/*
- * Sets a text column of the row. Bytes other than printable ASCII become '?',
+/* Sets a text column of the row. Bytes other than printable ASCII become '?',
  * because clients choose their own names. A path is stored unchanged, and is
- * quoted when it is printed.
- */
+ * quoted when it is printed. */
 void top_row_set(struct top_row *row, enum top_field field, const char *text);
 
 /* Sums and sorts the rows. Call it after the last row is added. */

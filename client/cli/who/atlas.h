@@ -1,5 +1,4 @@
-/*
- * Finds the paths of inodes, for `raftfs locks`.
+/* Finds the paths of inodes, for `raftfs locks`.
  *
  * The cluster maps only names to inodes, and not the reverse. So a node
  * searches the inode's directory, if that is known. Otherwise it searches all
@@ -12,20 +11,16 @@
 #include "client/lib/raftfs.h"
 #include "common/table.h"
 
-/*
- * A table of inodes and the paths found for them. The caller sets fs, and
- * zeroes the rest.
- */
+/* A table of inodes and the paths found for them. The caller sets fs, and
+ * zeroes the rest. */
 struct atlas {
 	struct raftfs *fs;
 	struct table spots;
 };
 
-/*
- * Adds an inode whose path atlas_complete() is to find. `dir` and `name` are
+/* Adds an inode whose path atlas_complete() is to find. `dir` and `name` are
  * its directory and name, if known. If `name` is empty, `dir` is only a hint,
- * and may be 0 or wrong. No search is made for a deleted file.
- */
+ * and may be 0 or wrong. No search is made for a deleted file. */
 void atlas_add(struct atlas *atlas, uint64_t ino, uint64_t dir,
 	       const char *name, bool is_deleted);
 

@@ -1,7 +1,5 @@
-/*
- * Prints a table whose columns are as wide as their texts. Also formats the
- * cells that `raftfs locks` and `raftfs sessions` have in common.
- */
+/* Prints a table whose columns are as wide as their texts. Also formats the
+ * cells that `raftfs locks` and `raftfs sessions` have in common. */
 #ifndef RAFTFS_CLIENT_CLI_WHO_GRID_H
 #define RAFTFS_CLIENT_CLI_WHO_GRID_H
 
@@ -22,10 +20,8 @@ struct grid {
 /* `heads` has the names of the columns, each followed by a tab. */
 void grid_init(struct grid *grid, const char *heads);
 
-/*
- * Adds the next cell, row by row. An empty text shows as "-", and a control
- * character as "?".
- */
+/* Adds the next cell, row by row. An empty text shows as "-", and a control
+ * character as "?". */
 void grid_add(struct grid *grid, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 void grid_add_host(struct grid *grid, const char *via, const char *host,

@@ -24,21 +24,17 @@
 
 #define BELONGING_DOUBT_NS (10 * NS_PER_SEC)
 
-/*
- * Identifies a client's cluster and its history: the cluster's random id
+/* Identifies a client's cluster and its history: the cluster's random id
  * (lineage), and the latest log entry that the client has seen. Each request
- * names both. They are 0 while unknown.
- */
+ * names both. They are 0 while unknown. */
 struct belonging_mark {
 	uint64_t lineage;
 	struct log_point seen;
 };
 
-/*
- * A copy of struct belonging_mark in memory that outlives the process, so its
+/* A copy of struct belonging_mark in memory that outlives the process, so its
  * layout is fixed. `in_use` selects one of two slots, so a crash while one slot
- * is written leaves the other valid.
- */
+ * is written leaves the other valid. */
 struct belonging_saved {
 	_Atomic uint64_t in_use;
 	struct belonging_mark marks[2];
@@ -46,31 +42,24 @@ struct belonging_saved {
 
 _Static_assert(sizeof(struct belonging_saved) == 72, "the layout is fixed");
 
-/*
- * The cluster to which a client is bound, and whether it was replaced. The
- * struct starts zeroed.
- */
+/* The cluster to which a client is bound, and whether it was replaced. The
+ * struct starts zeroed. */
 struct belonging {
 	struct belonging_mark mark;
-	/*
-	 * A copy of `mark` that survives a crash of the process; may be NULL.
+	/* A copy of `mark` that survives a crash of the process; may be NULL.
 	 */
 	struct belonging_saved *saved;
-	/*
-	 * The time since which all answers have come from nodes of another
+	/* The time since which all answers have come from nodes of another
 	 * cluster or log history; 0 if the last answer came from the client's
-	 * own cluster.
-	 */
+	 * own cluster. */
 	int64_t doubt_ns;
 	/* When a node of another cluster or history last answered. */
 	int64_t refused_ns;
 	bool is_lost;
 };
 
-/*
- * Loads the cluster's id and the latest log entry from *saved, where an earlier
- * process has left them. Keeps *saved up to date from now on.
- */
+/* Loads the cluster's id and the latest log entry from *saved, where an earlier
+ * process has left them. Keeps *saved up to date from now on. */
 void belonging_attach(struct belonging *belonging,
 		      struct belonging_saved *saved);
 
@@ -81,22 +70,18 @@ void belonging_name(const struct belonging_mark *mark,
  * false if either lineage is 0, which means unknown. */
 bool belonging_excludes(const struct belonging_mark *mark, uint64_t lineage);
 
-/*
- * Updates the known cluster and log entry from an answer. Returns false if the
+/* Updates the known cluster and log entry from an answer. Returns false if the
  * answer is from another cluster or history; the caller then calls
- * belonging_met_foreign().
- */
+ * belonging_met_foreign(). */
 bool belonging_take(struct belonging *belonging,
 		    const DistributedFs__FileReply *reply);
 
 /* Call when a node of the client's own cluster has answered. */
 void belonging_met_own(struct belonging *belonging);
 
-/*
- * Call when a node of another cluster or history has answered. has_others says
+/* Call when a node of another cluster or history has answered. has_others says
  * that the client knows further nodes to try. Returns true if the client now
- * gives its own cluster up as lost.
- */
+ * gives its own cluster up as lost. */
 bool belonging_met_foreign(struct belonging *belonging, bool has_others,
 			   int64_t now_ns);
 

@@ -15,10 +15,8 @@ struct checked_word {
 	_Atomic uint64_t bits;
 };
 
-/*
- * Returns the value with its checksum in the upper 16 bits. The checksum is the
- * top of a multiplicative hash.
- */
+/* Returns the value with its checksum in the upper 16 bits. The checksum is the
+ * top of a multiplicative hash. */
 static inline uint64_t checked_word_encode(uint64_t value)
 {
 	return value |

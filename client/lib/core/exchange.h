@@ -36,35 +36,27 @@ struct exchange_event {
 	int64_t now_ns;	  /* on the raw clock */
 };
 
-/*
- * Returns true if the call changes the file tree: a name, a file's attributes
- * or its content.
- */
+/* Returns true if the call changes the file tree: a name, a file's attributes
+ * or its content. */
 bool exchange_changes_tree(const struct call *call);
 
-/*
- * If the program has locks on the file that the call changes, sets call->fence
+/* If the program has locks on the file that the call changes, sets call->fence
  * to the session of those locks. The change then fails if the locks are lost. A
  * fence that is already set stays. Call this when the program makes the change,
- * before any wait.
- */
+ * before any wait. */
 void exchange_bind(const struct fences *fences, struct call *call);
 
-/*
- * Lets a read return older data. The data may be up to stale_ms old, or come
+/* Lets a read return older data. The data may be up to stale_ms old, or come
  * from `view`, the frozen tree of a backup. Calls for which that is not
- * possible stay unchanged.
- */
+ * possible stay unchanged. */
 void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view);
 
 enum call_need exchange_step(struct inflight *inflight,
 			     const struct fences *fences, struct call *call,
 			     const struct exchange_event *event);
 
-/*
- * Turns the new call `lookup` into the look-up of a file name that `call` needs
- * next (CALL_NEEDS_LOOKUP).
- */
+/* Turns the new call `lookup` into the look-up of a file name that `call` needs
+ * next (CALL_NEEDS_LOOKUP). */
 void exchange_name(const struct call *call, struct call *lookup);
 
 #endif

@@ -22,11 +22,9 @@
 #include "common/locktable.h"
 #include "common/units.h"
 
-/*
- * How long a non-blocking lock request waits for another client to return its
+/* How long a non-blocking lock request waits for another client to return its
  * lock delegation (its right to grant the file's locks by itself). After that
- * the file counts as locked, because that client may have any lock.
- */
+ * the file counts as locked, because that client may have any lock. */
 #define LOCKCALL_RECALL_NS (3 * NS_PER_SEC)
 
 enum lockcall_op {
@@ -34,74 +32,53 @@ enum lockcall_op {
 	LOCKCALL_CONFIRM,
 	/* The next four operations act on the lock in lockcall.lock. */
 	LOCKCALL_TAKE,
-	/*
-	 * Takes the lock, or queues the request. `value` gets the ticket (id)
-	 * of the queued request, or 0 if the lock was granted at once.
-	 */
+	/* Takes the lock, or queues the request. `value` gets the ticket (id)
+	 * of the queued request, or 0 if the lock was granted at once. */
 	LOCKCALL_WAIT,
 	LOCKCALL_RELEASE,
-	/*
-	 * Tests for a conflicting lock; `value` is 1 if there is one. in_way
-	 * then has that lock, if possible one of another session.
-	 */
+	/* Tests for a conflicting lock; `value` is 1 if there is one. in_way
+	 * then has that lock, if possible one of another session. */
 	LOCKCALL_TEST,
-	/*
-	 * The next two operations check or cancel the queued request with the
+	/* The next two operations check or cancel the queued request with the
 	 * ticket of `lock`. `value` is 1 if the request was still waiting, and
-	 * 0 if the lock was granted.
-	 */
+	 * 0 if the lock was granted. */
 	LOCKCALL_POLL,
 	LOCKCALL_CANCEL,
-	/*
-	 * Takes the lock delegation: the right to grant the file's locks
+	/* Takes the lock delegation: the right to grant the file's locks
 	 * without asking the cluster. Fails with LOCKED if others have locks.
 	 */
 	LOCKCALL_BORROW,
-	/*
-	 * Returns the lock delegation to the cluster; `table` has the locks
-	 * granted under it.
-	 */
+	/* Returns the lock delegation to the cluster; `table` has the locks
+	 * granted under it. */
 	LOCKCALL_RETURN,
-	/*
-	 * Sets the session's locks on the file to exactly those in `table`, and
+	/* Sets the session's locks on the file to exactly those in `table`, and
 	 * cancels its waiting requests there. `table` may contain only locks
 	 * that the session had before. Earlier commands without an answer can
-	 * no longer take effect. Fails with NOENT if the file is gone.
-	 */
+	 * no longer take effect. Fails with NOENT if the file is gone. */
 	LOCKCALL_RESET,
-	/*
-	 * Does LOCKCALL_RESET. If no other client has or wants a lock on the
+	/* Does LOCKCALL_RESET. If no other client has or wants a lock on the
 	 * file, it also takes the lock delegation (see LOCKCALL_BORROW), and
-	 * `value` is 1.
-	 */
+	 * `value` is 1. */
 	LOCKCALL_RESET_BORROW,
-	/*
-	 * Drops all of the session's locks and waiting requests on the file:
-	 * LOCKCALL_RESET with an empty table.
-	 */
+	/* Drops all of the session's locks and waiting requests on the file:
+	 * LOCKCALL_RESET with an empty table. */
 	LOCKCALL_CLEAR,
-	/*
-	 * The session `expired` had the locks in `table`. This operation gives
+	/* The session `expired` had the locks in `table`. This operation gives
 	 * them to the new `session`, before that session is in use. Fails with
-	 * LOCKED if another client has taken one of them (F49).
-	 */
+	 * LOCKED if another client has taken one of them (F49). */
 	LOCKCALL_RECLAIM,
-	/*
-	 * Like LOCKCALL_RECLAIM, but fails if another client has taken any lock
+	/* Like LOCKCALL_RECLAIM, but fails if another client has taken any lock
 	 * on the file since the old session expired. The new session also gets
 	 * the right to grant the file's locks by itself (the lock delegation),
-	 * until it does a LOCKCALL_RESET.
-	 */
+	 * until it does a LOCKCALL_RESET. */
 	LOCKCALL_RECLAIM_UNTOUCHED,
 	/* `value` gets the first four bytes of the file, in host byte order. */
 	LOCKCALL_READ_MAGIC,
 };
 
 struct lockcall {
-	/*
-	 * The caller sets the fields from here to `table`, with `next` equal to
-	 * `op`.
-	 */
+	/* The caller sets the fields from here to `table`, with `next` equal to
+	 * `op`. */
 	enum lockcall_op op;
 	enum lockcall_op next;
 	uint64_t ino;
@@ -124,11 +101,9 @@ struct lockcall {
 RFS_MUST_USE enum rfs_err lockcall_fill(struct lockcall *lockcall,
 					struct call *call);
 
-/*
- * Reports that the caller has carried out lockcall->next, with the result err.
+/* Reports that the caller has carried out lockcall->next, with the result err.
  * `call` is the finished request, or NULL for OPEN and CONFIRM. in_use is the
- * session in use now. Returns true if the whole operation has ended.
- */
+ * session in use now. Returns true if the whole operation has ended. */
 bool lockcall_step(struct lockcall *lockcall, enum rfs_err err,
 		   const struct call *call, uint64_t in_use);
 

@@ -16,10 +16,8 @@
 
 #include "client/lib/core/checked_word.h"
 
-/*
- * These values are stored in memory that a later process reads, so they must
- * not change.
- */
+/* These values are stored in memory that a later process reads, so they must
+ * not change. */
 enum saved_call_state {
 	SAVED_CALL_UNDONE = 0,
 	SAVED_CALL_IN_FLIGHT = 1,
@@ -33,10 +31,8 @@ struct saved_call {
 	/* session and seq are valid while the state is IN_FLIGHT. */
 	struct checked_word session;
 	struct checked_word seq;
-	/*
-	 * In the state SAVED_CALL_DONE: the inode number in the change's
-	 * result; 0 if it has none.
-	 */
+	/* In the state SAVED_CALL_DONE: the inode number in the change's
+	 * result; 0 if it has none. */
 	struct checked_word ino;
 };
 

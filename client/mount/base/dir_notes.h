@@ -37,11 +37,9 @@ void dir_notes_drop(struct mountstate_note **note);
  * The caller frees it. Returns NULL if memory runs out. */
 void *dir_notes_value(const struct mountstate_note *note);
 
-/*
- * Offers a note, which the mount's previous process has saved, to the inode or
+/* Offers a note, which the mount's previous process has saved, to the inode or
  * open directory that it describes. Returns true if that owner exists and has
- * taken the note.
- */
+ * taken the note. */
 typedef bool dir_notes_adopt(void *ctx, struct mountstate_note *note);
 
 /* A process that takes over the mount calls this before the other functions

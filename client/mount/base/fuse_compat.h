@@ -24,12 +24,10 @@ bool fuse_compat_install(struct fuse_session *session, int fd);
 int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 				const struct requests_writer *writer);
 
-/*
- * The next three functions can block until a FUSE worker thread has answered a
+/* The next three functions can block until a FUSE worker thread has answered a
  * request. So no worker may call them, or it could deadlock; a CHECK enforces
  * that. For the same reason, no other thread may call them if workers wait for
- * that thread without a time limit (M8).
- */
+ * that thread without a time limit (M8). */
 
 /* Makes the kernel drop the attributes and a range of pages. If `bytes` is 0,
  * the range extends to the end of the file. The kernel waits for unanswered

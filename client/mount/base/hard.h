@@ -31,12 +31,10 @@ void hard_start(struct raftfs *fs, hard_has_ended *has_ended, void *ctx);
  * applies again, and has_ended() is no longer called. */
 void hard_end(void);
 
-/*
- * Returns true if a request of `asker` should stop waiting for the cluster,
+/* Returns true if a request of `asker` should stop waiting for the cluster,
  * because the program was killed or the mount is ending. `call` is the call to
  * the node that would then fail; NULL if only the program's FUSE request would
- * fail. This function is slow, so call it only after having waited.
- */
+ * fail. This function is slow, so call it only after having waited. */
 bool hard_gives_up(const struct asker *asker, const struct call *call);
 
 #endif

@@ -26,18 +26,14 @@
 #include "client/mount/core/holders.h"
 #include "client/mount/core/losses_copy.h"
 
-/*
- * This environment variable has the descriptor of the memory file that holds
- * the mount's state.
- */
+/* This environment variable has the descriptor of the memory file that holds
+ * the mount's state. */
 #define MOUNTSTATE_VARIABLE "RAFTFS_MOUNT_STATE"
 #define MOUNTSTATE_VERSION  1u
-/*
- * The state gets this version once a remount has made a stopped mount serve
+/* The state gets this version once a remount has made a stopped mount serve
  * again. The layout is the same as in version 1. Releases before 0.23.0 must
  * refuse such a state: files that were open before the remount must fail, and
- * those releases would serve them.
- */
+ * those releases would serve them. */
 #define MOUNTSTATE_VERSION_REVIVED 2u
 
 #define MOUNTSTATE_REQUESTS_MAX	   (1u << 16)
@@ -70,10 +66,8 @@ struct mountstate_request {
 struct mountstate_progress {
 	/* Whether the request's change was sent, and its outcome. */
 	struct saved_call call;
-	/*
-	 * For a request that is too long for mountstate_request.bytes: the
-	 * index of the buffer in mountstate.bodies that holds it.
-	 */
+	/* For a request that is too long for mountstate_request.bytes: the
+	 * index of the buffer in mountstate.bodies that holds it. */
 	struct checked_word body;
 };
 
@@ -101,16 +95,12 @@ struct mountstate_change {
 	/* The only session in which the change may be sent; 0 if any session
 	 * will do. */
 	struct checked_word fence;
-	/*
-	 * The `serial` of the first change in the command that has sent this
+	/* The `serial` of the first change in the command that has sent this
 	 * change to the cluster; one command can carry several changes. 0 if
-	 * this change was never sent.
-	 */
+	 * this change was never sent. */
 	struct checked_word sent_with;
-	/*
-	 * If this change is the first in a command to the cluster: whether that
-	 * command was sent, and its outcome.
-	 */
+	/* If this change is the first in a command to the cluster: whether that
+	 * command was sent, and its outcome. */
 	struct saved_call call;
 };
 
@@ -120,41 +110,31 @@ struct mountstate_open {
 	void *object; /* valid in the present process only */
 	uint64_t ino;
 	uint64_t opened_by; /* the id of the request that opened it */
-	/*
-	 * The id of the last fsync request on this description that was
-	 * answered with an error.
-	 */
+	/* The id of the last fsync request on this description that was
+	 * answered with an error. */
 	uint64_t told_by;
 	/* Only release 0.10.0 uses told_by_fsync and told_by_close. */
 	uint64_t told_by_fsync;
 	uint64_t told_by_close;
-	/*
-	 * How many losses of written data the mount had counted when the field
-	 * `stop` was last updated. It is a copy of loss_cursor.count.
-	 */
+	/* How many losses of written data the mount had counted when the field
+	 * `stop` was last updated. It is a copy of loss_cursor.count. */
 	_Atomic uint64_t loss_count;
 	uint32_t flags; /* the flags of open(2) */
 	uint8_t is_dir;
-	/*
-	 * These two are copies from struct loss_cursor, and matter after
+	/* These two are copies from struct loss_cursor, and matter after
 	 * written data was lost. If inherits_loss is set, the next fsync on
 	 * this open file must fail. If `stop` is not 0, every call on this open
-	 * file fails with that error.
-	 */
+	 * file fails with that error. */
 	_Atomic uint8_t inherits_loss;
 	_Atomic uint8_t stop;
-	/*
-	 * True if this open file uses FUSE's direct_io, whether or not the
-	 * program gave O_DIRECT.
-	 */
+	/* True if this open file uses FUSE's direct_io, whether or not the
+	 * program gave O_DIRECT. */
 	uint8_t is_direct;
 	union {
-		/*
-		 * Only for a directory: the value that `object` had when the
+		/* Only for a directory: the value that `object` had when the
 		 * state of its listing was last saved (dir_notes.h). Release
 		 * 0.10.0 changes `object` without saving that state. So if the
-		 * two fields differ, the saved state is out of date.
-		 */
+		 * two fields differ, the saved state is out of date. */
 		void *noted_object;
 		int32_t opener; /* for a file: the process that opened it */
 	};
@@ -205,21 +185,17 @@ struct mountstate_lock {
 /* Extends the mountstate_lock that has the same array index. These fields are
  * only shown to users. */
 struct mountstate_locker {
-	/*
-	 * The low bits of the generation in the matching mountstate_lock. If
+	/* The low bits of the generation in the matching mountstate_lock. If
 	 * the two do not match, this record is outdated and its other fields
-	 * are not valid.
-	 */
+	 * are not valid. */
 	uint32_t generation;
 	uint32_t uid;
 	/* When the lock was taken, by caller_now_sec(); 0 if unknown. */
 	uint32_t since_sec;
 };
 
-/*
- * A value of mountstate_inode.is_dir. It means that the mount has removed the
- * directory under a delegation, that is, locally before it told the cluster.
- */
+/* A value of mountstate_inode.is_dir. It means that the mount has removed the
+ * directory under a delegation, that is, locally before it told the cluster. */
 #define MOUNTSTATE_REMOVED_DIR 2u
 
 /* An inode that the kernel has: cache/inodes.h. */
@@ -234,17 +210,13 @@ struct mountstate_inode {
 	uint32_t parent_low;
 };
 
-/*
- * One piece of a note, which is a saved value of any length about a directory
- * (dir_notes.h).
- */
+/* One piece of a note, which is a saved value of any length about a directory
+ * (dir_notes.h). */
 struct mountstate_note {
 	_Atomic uint64_t owner;
 	uint32_t next; /* index of the next part plus 1; 0 in the last part */
-	/*
-	 * The number of bytes in this part of the note and in all its later
-	 * parts.
-	 */
+	/* The number of bytes in this part of the note and in all its later
+	 * parts. */
 	uint32_t bytes;
 	uint8_t kind;
 	uint8_t is_first;
@@ -256,50 +228,36 @@ struct mountstate_note {
  * (old_opens.h). */
 struct mountstate_generation {
 	_Atomic uint64_t ino;
-	/*
-	 * The highest handle number that was given out before the inode got its
+	/* The highest handle number that was given out before the inode got its
 	 * present FUSE generation number. Open files with a handle up to this
-	 * one belong to an earlier generation.
-	 */
+	 * one belong to an earlier generation. */
 	uint64_t last_earlier_handle;
 	uint32_t generation;
-	/*
-	 * How many open file descriptions from before the remount are still
-	 * open with this `generation` of the inode.
-	 */
+	/* How many open file descriptions from before the remount are still
+	 * open with this `generation` of the inode. */
 	uint32_t old_count;
 	uint8_t is_removed_dir;
 	uint8_t spare[7];
 };
 
-/*
- * A stopped mount saves the files with unsent changes to a local directory
- * (file/unsent.h). This struct records the progress of that.
- */
+/* A stopped mount saves the files with unsent changes to a local directory
+ * (file/unsent.h). This struct records the progress of that. */
 struct mountstate_unsent {
-	/*
-	 * The errno of the last attempt to save the files; 0 if no attempt has
-	 * failed.
-	 */
+	/* The errno of the last attempt to save the files; 0 if no attempt has
+	 * failed. */
 	_Atomic int32_t eno;
 	_Atomic uint8_t is_saved;
-	/*
-	 * 1 if the directory `dir` has been created. If 0, `dir` names the
-	 * place where creating it has failed.
-	 */
+	/* 1 if the directory `dir` has been created. If 0, `dir` names the
+	 * place where creating it has failed. */
 	_Atomic uint8_t has_dir;
-	/*
-	 * True if the saved files lack some changes. The mount's copies of
-	 * those changes were damaged, or there was no room for them.
-	 */
+	/* True if the saved files lack some changes. The mount's copies of
+	 * those changes were damaged, or there was no room for them. */
 	_Atomic uint8_t lacks_changes;
 	uint8_t spare;
 	char dir[256];
-	/*
-	 * heard_ns is the time of the cluster's latest answer, by the clock
+	/* heard_ns is the time of the cluster's latest answer, by the clock
 	 * that dates files. contact_ns is a copy of heard_ns, taken when the
-	 * mount began to have unsent changes (saved_changes.h).
-	 */
+	 * mount began to have unsent changes (saved_changes.h). */
 	_Atomic int64_t heard_ns;
 	_Atomic int64_t contact_ns;
 };
@@ -320,19 +278,15 @@ enum mountstate_kind {
 struct mountstate_head {
 	uint64_t magic;
 	uint32_t version;
-	/*
-	 * Set if a record could not be stored for lack of room. No other
-	 * process can then take over the mount.
-	 */
+	/* Set if a record could not be stored for lack of room. No other
+	 * process can then take over the mount. */
 	_Atomic uint32_t is_incomplete;
 	/* For each enum mountstate_kind: the records from this index on were
 	 * never used. */
 	_Atomic uint32_t used[16];
 
-	/*
-	 * True if the mount's previous process has ended in good order: it has
-	 * committed all changes and saved its session.
-	 */
+	/* True if the mount's previous process has ended in good order: it has
+	 * committed all changes and saved its session. */
 	_Atomic uint32_t is_handed_over;
 	_Atomic int32_t server_pid;
 	_Atomic int32_t watcher_pid;
@@ -348,10 +302,8 @@ struct mountstate_head {
 	/* The mount no longer runs under its original process id. */
 	uint8_t has_restarted;
 	uint8_t is_anonymous;
-	/*
-	 * True during an upgrade, while the new program starts and has not yet
-	 * taken over the mount.
-	 */
+	/* True during an upgrade, while the new program starts and has not yet
+	 * taken over the mount. */
 	uint8_t is_upgrading;
 	/* The raw times of recent crashes, the latest first. */
 	int64_t crash_raw_ns[MOUNTSTATE_CRASHES_MAX];
@@ -386,18 +338,15 @@ struct mountstate_head {
 	/* The watcher's descriptor of the program file that ran before the last
 	 * upgrade; 0 if there is none. */
 	int32_t fallback_fd;
-	/*
-	 * Set if the program of fallback_fd is an old release that keeps no
-	 * copies of uncommitted changes, so that its crash loses them.
-	 */
+	/* Set if the program of fallback_fd is an old release that keeps no
+	 * copies of uncommitted changes, so that its crash loses them. */
 	uint32_t is_fallback_lossy;
 	int64_t upgraded_raw_ns;
 	struct ownership ownership;
 
 	struct saved_session saved_session;
 
-	/*
-	 * The next three fields record how far the changes made under a
+	/* The next three fields record how far the changes made under a
 	 * directory delegation have been committed (delegation/saved_outbox.h).
 	 */
 	/* The delegation's number; 0 if there is no delegation. */
@@ -411,16 +360,12 @@ struct mountstate_head {
 
 	struct belonging_saved belonging;
 
-	/*
-	 * Set while a remount makes the stopped mount serve again. The mount's
-	 * next process must complete that work (revival.h).
-	 */
+	/* Set while a remount makes the stopped mount serve again. The mount's
+	 * next process must complete that work (revival.h). */
 	_Atomic uint64_t is_reviving;
-	/*
-	 * A remount can make a stopped mount serve again. Handles up to this
+	/* A remount can make a stopped mount serve again. Handles up to this
 	 * number were opened before the last such remount, and calls on them
-	 * fail (old_opens.h). 0 if there was no such remount.
-	 */
+	 * fail (old_opens.h). 0 if there was no such remount. */
 	uint64_t last_old_handle;
 
 	struct mountstate_unsent unsent;
@@ -472,18 +417,14 @@ RFS_MUST_USE enum rfs_err mountstate_attach(void);
 /* For tests: the next call of mountstate_attach() acts as in a new process. */
 void mountstate_detach(void);
 
-/*
- * Scans the shared state for free records, so that mountstate_take() can reuse
- * them. Only the process that serves the mount's requests calls it.
- */
+/* Scans the shared state for free records, so that mountstate_take() can reuse
+ * them. Only the process that serves the mount's requests calls it. */
 void mountstate_resume(void);
 
-/*
- * Allocates a record of this kind, filled with zeros. The caller must set the
+/* Allocates a record of this kind, filled with zeros. The caller must set the
  * record's first word last, because that makes the record valid. Returns NULL
  * if there is no shared state, or no room in it. This function and
- * mountstate_give() are thread-safe.
- */
+ * mountstate_give() are thread-safe. */
 void *mountstate_take(enum mountstate_kind kind);
 /* Frees a record. `record` may be NULL. */
 void mountstate_give(enum mountstate_kind kind, void *record);

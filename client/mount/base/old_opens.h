@@ -20,12 +20,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/*
- * Loads, from the shared state, the records of the files that were open when a
+/* Loads, from the shared state, the records of the files that were open when a
  * remount revived the stopped mount. Each process that takes over the mount
  * calls this after mountstate_resume(). keeps_names says that the kernel caches
- * names, and so may reach an inode by a path without a lookup.
- */
+ * names, and so may reach an inode by a path without a lookup. */
 void old_opens_resume(bool keeps_names);
 
 /* Returns true if the shared state has enough free records for

@@ -100,11 +100,9 @@ void requests_admit_one(void);
  * requests that were set aside. Call it repeatedly until it returns true. */
 bool requests_are_quiet(void);
 
-/*
- * Removes the time limit of the present pause in reading requests. The pause
+/* Removes the time limit of the present pause in reading requests. The pause
  * then lasts until the next requests_pause(). Returns false if the pause has
- * already ended.
- */
+ * already ended. */
 RFS_MUST_USE bool requests_seal(void);
 
 /* --- in the next process --- */
@@ -130,12 +128,10 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
  * to this request. */
 bool requests_was_unanswered(uint64_t id);
 
-/*
- * The mount's previous process may have left the request `id` unanswered. If
+/* The mount's previous process may have left the request `id` unanswered. If
  * this process will execute that request again, returns the record of how far
  * its change has got. Otherwise returns NULL. Call it before any thread reads
- * requests.
- */
+ * requests. */
 struct saved_call *requests_find_left(uint64_t id);
 
 /* Refuses all changes from this thread of a dead mount process, as long as the

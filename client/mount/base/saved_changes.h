@@ -64,8 +64,7 @@ bool saved_changes_exist(void);
 
 /* --- the last contact with the cluster before the saved changes (P8) --- */
 
-/*
- * Call it when an answer shows that the cluster's clock for file timestamps has
+/* Call it when an answer shows that the cluster's clock for file timestamps has
  * reached at least file_ns. The module keeps the highest such time. When the
  * first unsent change is saved, that time becomes the result of
  * saved_changes_contact_ns().
@@ -76,11 +75,9 @@ bool saved_changes_exist(void);
  */
 void saved_changes_hear(int64_t file_ns, bool is_present);
 
-/*
- * Records that the cluster has committed a change that this mount made under a
+/* Records that the cluster has committed a change that this mount made under a
  * delegation. file_ns is the timestamp of that change. The time of the last
- * contact with the cluster is raised to file_ns.
- */
+ * contact with the cluster is raised to file_ns. */
 void saved_changes_confirm(int64_t file_ns);
 
 /* Returns the file time of the last contact with the cluster; 0 if unknown. Any
@@ -95,11 +92,9 @@ int64_t saved_changes_contact_ns(void);
 void saved_changes_keep(void);
 bool saved_changes_are_kept(void);
 
-/*
- * Saves dirty pages of a memory mapping as a change, when the mount has stopped
+/* Saves dirty pages of a memory mapping as a change, when the mount has stopped
  * and cannot send them. The `head` of that change is the file offset, padded
- * with zeros.
- */
+ * with zeros. */
 void saved_changes_keep_pages(uint64_t ino, uint64_t offset, struct bytes data);
 
 /* Sets *changes to an array of all changes, oldest first, and returns their
@@ -109,12 +104,10 @@ size_t saved_changes_list_all(struct mountstate_change ***changes);
 
 /* --- in the next process --- */
 
-/*
- * Loads the changes that the previous process has left, and drops damaged ones.
+/* Loads the changes that the previous process has left, and drops damaged ones.
  * Call it after requests_resume(). If that process did not crash, it has left
  * no change to send. A stopped mount may still have the copies that it could
- * not send (saved_changes_keep()); these stay.
- */
+ * not send (saved_changes_keep()); these stay. */
 void saved_changes_resume(bool has_crashed);
 
 /* Sets *changes to the changes of a list, oldest first and linked as by

@@ -31,11 +31,9 @@ void subdir_set_path(const char *path, bool is_whole);
 /* Writes the path from the cluster's root to the mount's root into `path`. */
 void subdir_path(struct raftfs *fs, char *path, size_t bytes);
 
-/*
- * Makes the mount's root directory the root of the connection `to` as well.
+/* Makes the mount's root directory the root of the connection `to` as well.
  * `to` also gets the ticket (proof of access) that the connection `from` has
- * for that directory.
- */
+ * for that directory. */
 void subdir_share(struct raftfs *from, struct raftfs *to);
 
 /* Returns the inode number of the mount's root; RAFTFS_ROOT_INO without -o

@@ -46,16 +46,12 @@ struct cache_judge {
 };
 
 struct cache {
-	/*
-	 * All zero if the mount runs on a node. Such a mount checks its cached
-	 * replies against the node's shared memory instead.
-	 */
+	/* All zero if the mount runs on a node. Such a mount checks its cached
+	 * replies against the node's shared memory instead. */
 	struct cache_judge judge;
-	/*
-	 * Returns true if the mount has changed the inode locally, under a
+	/* Returns true if the mount has changed the inode locally, under a
 	 * directory delegation, and the cluster does not have that change yet.
-	 * NULL if the mount takes no directory delegations.
-	 */
+	 * NULL if the mount takes no directory delegations. */
 	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *behind_ctx;
 	struct raftfs *fs;
@@ -81,11 +77,9 @@ struct cache_counts {
 };
 struct cache_counts cache_count(struct cache *cache);
 
-/*
- * Returns true if the mount has changed the inode locally, under a directory
+/* Returns true if the mount has changed the inode locally, under a directory
  * delegation, and the cluster does not have that change yet. No cached reply
- * about the inode may be used then.
- */
+ * about the inode may be used then. */
 static inline bool cache_is_behind(const struct cache *cache, uint64_t ino)
 {
 	return cache->is_behind != NULL &&
@@ -142,10 +136,8 @@ void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page);
 
-/*
- * Counts one change that was made through this mount. A caller of
- * cache_changed() need not call this too.
- */
+/* Counts one change that was made through this mount. A caller of
+ * cache_changed() need not call this too. */
 static inline void cache_count_change(struct cache *cache)
 {
 	cache->changes++;

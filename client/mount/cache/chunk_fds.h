@@ -49,12 +49,10 @@ void chunk_fds_init(struct chunk_fds *chunk_fds);
 /* Closes all descriptors. No read may be using the table any more. */
 void chunk_fds_fini(struct chunk_fds *chunk_fds);
 
-/*
- * Returns the descriptor from which this range of the file can be read; NULL if
+/* Returns the descriptor from which this range of the file can be read; NULL if
  * there is none. Any part of the range beyond the file's end is ignored. The
  * caller must check that the descriptor's version is still the file's version,
- * and release the descriptor with chunk_fds_end().
- */
+ * and release the descriptor with chunk_fds_end(). */
 struct chunk_fd *chunk_fds_find(struct chunk_fds *chunk_fds, uint64_t ino,
 				uint64_t offset, size_t bytes);
 

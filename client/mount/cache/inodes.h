@@ -27,11 +27,9 @@
 
 #define INODES_PARTS 64u
 
-/*
- * A value for inodes_entry.parent. The directory has moved, and the kernel
+/* A value for inodes_entry.parent. The directory has moved, and the kernel
  * still has it below its former parent. The mount does not know which directory
- * that former parent is.
- */
+ * that former parent is. */
 #define INODES_FORMER_PARENT PASTINO_OWN_MAX
 
 /* What the kernel has cached of a regular file. page_cache.h maintains these
@@ -39,12 +37,10 @@
 struct inodes_pages {
 	/* No page in the kernel is older than this version of the file. */
 	uint64_t version;
-	/*
-	 * At an open, the mount can tell the kernel to drop the file's pages.
+	/* At an open, the mount can tell the kernel to drop the file's pages.
 	 * `opener` is the number of the open file description for which it has
 	 * done so; 0 if there is none. opened_version is the file's version at
-	 * that open.
-	 */
+	 * that open. */
 	uint64_t opener;
 	uint64_t opened_version;
 	/* File version at the last page_cache_may_drop(). */
@@ -59,33 +55,25 @@ struct inodes_pages {
 	uint64_t earlier_size;
 	/* The file version at which the size last became smaller. */
 	uint64_t cut_version;
-	/*
-	 * The kernel sends a GETXATTR before the WRITE of a buffered append,
+	/* The kernel sends a GETXATTR before the WRITE of a buffered append,
 	 * which "announces" that append. Until this time, the latest announced
-	 * append counts as under way.
-	 */
+	 * append counts as under way. */
 	int64_t append_until_raw_ns;
-	/*
-	 * Until this time, a new read(2) must wait for the buffered append that
-	 * is under way; 0 if it need not wait.
-	 */
+	/* Until this time, a new read(2) must wait for the buffered append that
+	 * is under way; 0 if it need not wait. */
 	int64_t turn_until_raw_ns;
 	/* Until this time, a read(2) may be under way. */
 	int64_t read_until_raw_ns;
-	/*
-	 * Before read(2) and similar calls, the kernel sends a GETATTR and
+	/* Before read(2) and similar calls, the kernel sends a GETATTR and
 	 * waits for the reply. This is the time until which the mount assumes
-	 * that such a call is waiting. It is 0 once the mount has replied.
-	 */
+	 * that such a call is waiting. It is 0 once the mount has replied. */
 	int64_t asked_until_raw_ns;
 	/* Until this time, the kernel may still be processing a reply that
 	 * lowers the file's size. */
 	int64_t cut_until_raw_ns;
-	/*
-	 * The mount fails a read-ahead that reaches beyond the file's end, and
+	/* The mount fails a read-ahead that reaches beyond the file's end, and
 	 * the kernel may then ask for those pages one by one. This is the
-	 * number of such READs that may still come.
-	 */
+	 * number of such READs that may still come. */
 	uint32_t refused_pages;
 	/* The thread that makes the latest buffered append; 0 if unknown. */
 	pid_t appender;
@@ -102,30 +90,22 @@ struct inodes_pages {
 	uint32_t appends;
 	/* Counts the READs that fetched the page at the end of the file. */
 	uint32_t tail_reads;
-	/*
-	 * The value of tail_reads when the kernel last dropped all its cached
-	 * pages of the file.
-	 */
+	/* The value of tail_reads when the kernel last dropped all its cached
+	 * pages of the file. */
 	uint32_t dropped_tail_reads;
-	/*
-	 * failed_writes counts the buffered writes that have failed.
+	/* failed_writes counts the buffered writes that have failed.
 	 * dropped_failed_writes is that count when the kernel last dropped all
-	 * its cached pages of the file.
-	 */
+	 * its cached pages of the file. */
 	uint32_t failed_writes;
 	uint32_t dropped_failed_writes;
-	/*
-	 * True if the kernel still has pages of an older version than
+	/* True if the kernel still has pages of an older version than
 	 * told_version. The kernel drops its pages only when a reply has a new
-	 * size or mtime, and the reply with told_version had neither.
-	 */
+	 * size or mtime, and the reply with told_version had neither. */
 	bool unnoticed;
-	/*
-	 * True if the kernel will ignore the latest reply with attributes. That
+	/* True if the kernel will ignore the latest reply with attributes. That
 	 * happens if the mount makes the kernel drop the file's pages between
 	 * the request and the reply. After such a drop, the kernel ignores the
-	 * replies to all earlier requests.
-	 */
+	 * replies to all earlier requests. */
 	bool was_ignored;
 	/* The mode or owner has changed, and the kernel may still have the old
 	 * values. */
@@ -152,29 +132,23 @@ struct inodes_dir {
 	pid_t opener;
 	uint64_t opener_handle;
 	int64_t opened_raw_ns;
-	/*
-	 * When the mount last sent the kernel the first page of this
+	/* When the mount last sent the kernel the first page of this
 	 * directory's listing, and allowed the kernel to cache the entries
-	 * (ops/dir.c).
-	 */
+	 * (ops/dir.c). */
 	int64_t listed_raw_ns;
-	/*
-	 * Right after a change of the directory, a name that a lookup does not
+	/* Right after a change of the directory, a name that a lookup does not
 	 * find is probably about to be created. So the kernel may not cache the
 	 * next few "not found" answers (lease/lend.c). absent_left is how many
 	 * such answers remain. absent_tick is the counter lessee.tick when the
-	 * mount noticed the change.
-	 */
+	 * mount noticed the change. */
 	uint64_t absent_tick;
 	uint8_t absent_left;
 	/* Until this time the kernel may have the directory's own name cached
 	 * (lease/lend.c). */
 	int64_t name_until_raw_ns;
-	/*
-	 * The kernel was given a second FUSE node id (a proxy) for this
+	/* The kernel was given a second FUSE node id (a proxy) for this
 	 * directory. A proxy lets rename(2) find a directory that another host
-	 * has moved (ops/dentries.h).
-	 */
+	 * has moved (ops/dentries.h). */
 	bool has_proxy;
 	/* The directory's name in its parent, owned by this entry; NULL if
 	 * unknown. */
@@ -185,11 +159,9 @@ struct inodes_dir {
 	/* The parent is unknown, because an earlier process of the mount did
 	 * not save it. */
 	bool is_unplaced;
-	/*
-	 * Only used while is_unplaced is set. If the last lookup of the
+	/* Only used while is_unplaced is set. If the last lookup of the
 	 * directory was for a rename(2), this is the thread that made the call;
-	 * otherwise 0.
-	 */
+	 * otherwise 0. */
 	pid_t renamer;
 	struct mountstate_note *notes[DIR_NOTES_INODE_KINDS];
 };
@@ -236,11 +208,9 @@ void inodes_fini(struct inodes *inodes);
 /* Fills the empty table from the shared state. Returns false if memory runs
  * out. */
 RFS_MUST_USE bool inodes_resume(struct inodes *inodes);
-/*
- * The mount's previous process has saved some members of struct inodes_dir as
+/* The mount's previous process has saved some members of struct inodes_dir as
  * "notes" (dir_notes.h). This restores one such member. Returns true if the
- * directory's entry now owns the note. Call it after inodes_resume().
- */
+ * directory's entry now owns the note. Call it after inodes_resume(). */
 bool inodes_adopt(struct inodes *inodes, struct mountstate_note *note);
 
 /* Raises the inode's lookup count. Call it before a reply that gives the kernel
@@ -272,8 +242,7 @@ void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
  * forgets the names of files. */
 bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
-/*
- * Records that a program has removed this directory, but so far only in the
+/* Records that a program has removed this directory, but so far only in the
  * mount's local copy (under a delegation).
  *
  * The mount may stop serving before it has sent the removal. The directory then

@@ -37,23 +37,17 @@ struct nodepages_stripe {
 
 struct nodepages {
 	struct nodepages_stripe stripes[NODEPAGES_STRIPES + 1];
-	/*
-	 * Held while the pages are replaced. It keeps nodepages_wait() from
+	/* Held while the pages are replaced. It keeps nodepages_wait() from
 	 * locking its stripe again at once. Mutexes are not fair, so
-	 * nodepages_use() might otherwise never get that stripe.
-	 */
+	 * nodepages_use() might otherwise never get that stripe. */
 	pthread_mutex_t replacing;
 	struct raftfs *fs;
-	/*
-	 * The earliest time at which the mount may again ask the node to renew
+	/* The earliest time at which the mount may again ask the node to renew
 	 * the node's read lease. Cached replies may be used only during that
-	 * lease.
-	 */
+	 * lease. */
 	_Atomic int64_t renew_raw_ns;
-	/*
-	 * True if a reader has found the node's shared pages out of date.
-	 * `thread` then fetches new ones.
-	 */
+	/* True if a reader has found the node's shared pages out of date.
+	 * `thread` then fetches new ones. */
 	_Atomic bool wanted;
 	_Atomic bool stopping;
 	bool started;
@@ -87,26 +81,21 @@ static inline bool nodepages_same(const struct nodepages_stripe *stripe,
 	return coherence_same(stripe->set.coherence, hash, since);
 }
 
-/*
- * Returns true if the inode or name with this hash may have changed after log
+/* Returns true if the inode or name with this hash may have changed after log
  * index `since`. Unlike nodepages_same(), it also works while the node cannot
  * prove that it is up to date (has no read lease). The thread that invalidates
- * the kernel's page cache needs that.
- */
+ * the kernel's page cache needs that. */
 bool nodepages_is_marked(struct nodepages *pages, uint64_t hash,
 			 uint64_t since);
-/*
- * Waits up to timeout_ns until the node has recorded further changes of inodes
+/* Waits up to timeout_ns until the node has recorded further changes of inodes
  * or names in its shared memory (the coherence page). *turns is that page's
  * counter of updates as the last call saw it. Returns false if nothing new was
  * recorded, or if the mount has no shared pages. Only one thread may call this.
  */
 bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 		    int64_t timeout_ns);
-/*
- * Returns the log index up to which the node has recorded all changes in its
- * shared memory (the coherence page); 0 if the mount has no shared pages.
- */
+/* Returns the log index up to which the node has recorded all changes in its
+ * shared memory (the coherence page); 0 if the mount has no shared pages. */
 uint64_t nodepages_complete(struct nodepages *pages);
 
 /* Returns an upper bound for the present file time, which is the cluster's

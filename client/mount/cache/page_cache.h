@@ -40,16 +40,12 @@ typedef void page_cache_done(void *ctx);
  * that is under way. Both waits can depend on a READ that waits for a commit.
  */
 #define PAGE_CACHE_WAIT_NS NS_PER_SEC
-/*
- * How long the mount allows for a buffered write(2) to send its first request
+/* How long the mount allows for a buffered write(2) to send its first request
  * after it has begun. That request is a GETXATTR, and is said to "announce" the
- * write.
- */
+ * write. */
 #define PAGE_CACHE_ANNOUNCE_NS (2 * NS_PER_MS)
-/*
- * How long the mount assumes that a program may need, after a reply, until it
- * runs again and the kernel has acted on that reply.
- */
+/* How long the mount assumes that a program may need, after a reply, until it
+ * runs again and the kernel has acted on that reply. */
 #define PAGE_CACHE_RUN_NS (50 * NS_PER_MS)
 
 struct page_cache_range {
@@ -76,11 +72,9 @@ struct page_cache {
 	int64_t run_ns;
 	pthread_mutex_t lock;
 	pthread_cond_t job_ended;
-	/*
-	 * The jobs that wait for the thread `dropper`, protected by `lock`. The
+	/* The jobs that wait for the thread `dropper`, protected by `lock`. The
 	 * list is bounded: each FUSE request, and each change of an open file,
-	 * adds at most one job.
-	 */
+	 * adds at most one job. */
 	struct page_cache_job *waiting;
 	struct worker_thread dropper;
 };
@@ -100,12 +94,10 @@ enum page_cache_state {
 	/* The pages are old. Call page_cache_refresh() before a read may go
 	 * on. */
 	PAGE_CACHE_OLD,
-	/*
-	 * The cached pages are out of date, but the caller must not drop them.
+	/* The cached pages are out of date, but the caller must not drop them.
 	 * The reply has a new file size, which makes the kernel drop them
 	 * itself. After a drop by the caller, the kernel would ignore the reply
-	 * and miss that size.
-	 */
+	 * and miss that size. */
 	PAGE_CACHE_RESIZED,
 	/* The reply would raise the size that the kernel knows. If a program
 	 * can read the file, call page_cache_refresh() before the reply.
@@ -115,21 +107,15 @@ enum page_cache_state {
 
 /* The request that a reply with attributes answers. */
 enum page_cache_request {
-	/*
-	 * A SETATTR. The kernel always accepts the attributes in its reply, and
-	 * does not compare them with the old ones.
-	 */
+	/* A SETATTR. The kernel always accepts the attributes in its reply, and
+	 * does not compare them with the old ones. */
 	PAGE_CACHE_SETATTR,
-	/*
-	 * A request that names the file by its path. The kernel may check
+	/* A request that names the file by its path. The kernel may check
 	 * permissions with the reply. stat(2) returns the size in the reply
-	 * even if the kernel does not store the reply's attributes.
-	 */
+	 * even if the kernel does not store the reply's attributes. */
 	PAGE_CACHE_BY_NAME,
-	/*
-	 * A GETATTR that the kernel sends for read(2), write(2) or lseek(2).
-	 * These calls then use the file size that the kernel has stored.
-	 */
+	/* A GETATTR that the kernel sends for read(2), write(2) or lseek(2).
+	 * These calls then use the file size that the kernel has stored. */
 	PAGE_CACHE_BY_DESCRIPTOR,
 };
 
@@ -143,13 +129,11 @@ enum page_cache_state page_cache_tell(struct page_cache *pages, pid_t thread,
 				      const struct raftfs_attr *attr,
 				      enum page_cache_request request);
 
-/*
- * Lets the kernel keep its pages of a file that only this mount has changed
+/* Lets the kernel keep its pages of a file that only this mount has changed
  * after `version`. The kernel would drop them if it saw a new modification
  * time. So if the pages are current, this function replaces that time in *attr
  * by the one that the kernel knows. Returns false if the pages may be older
- * than `version`; the caller must then refresh them before the reply.
- */
+ * than `version`; the caller must then refresh them before the reply. */
 bool page_cache_keep(struct page_cache *pages, uint64_t version,
 		     struct raftfs_attr *attr);
 
@@ -162,13 +146,11 @@ void page_cache_resize(struct page_cache *pages,
  * O_APPEND and without direct_io. */
 void page_cache_expect_append(struct page_cache *pages, uint64_t ino);
 
-/*
- * Call at an OPEN; `version` is the file's present version. Returns true if the
+/* Call at an OPEN; `version` is the file's present version. Returns true if the
  * kernel may keep the file's cached pages. After false, the reply makes the
  * kernel drop them. The mount knows that this has happened when the first READ
  * of this open file arrives. `description` is the open file's number; numbers
- * begin at 1 and are never reused.
- */
+ * begin at 1 and are never reused. */
 bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
 		     uint64_t description);
 
@@ -185,13 +167,11 @@ struct page_cache_short_read {
 	uint64_t bytes;
 };
 
-/*
- * Call for a READ that fills the kernel's page cache and has reached the end of
+/* Call for a READ that fills the kernel's page cache and has reached the end of
  * the file. Returns true if the READ may get a short reply. Returns false if
  * the READ must fail instead. That is so if the kernel believes that the file
  * is longer, and would show zeros after the real end (M7). Only read-ahead
- * fails in this way, so no program gets the error.
- */
+ * fails in this way, so no program gets the error. */
 bool page_cache_may_end(struct page_cache *pages,
 			const struct page_cache_short_read *read);
 
@@ -199,16 +179,13 @@ bool page_cache_may_end(struct page_cache *pages,
 bool page_cache_is_shorter(struct page_cache *pages,
 			   const struct raftfs_attr *attr);
 
-/*
- * Returns true if a reply is about to lower the file size that the kernel
+/* Returns true if a reply is about to lower the file size that the kernel
  * knows. If the mount dropped the file's pages now, the kernel would ignore
- * that reply.
- */
+ * that reply. */
 bool page_cache_is_shrinking(struct page_cache *pages,
 			     const struct raftfs_attr *attr);
 
-/*
- * Returns true if the thread of invalidate.h should now drop the pages of a
+/* Returns true if the thread of invalidate.h should now drop the pages of a
  * file that another host has changed. After false, that thread asks again in a
  * moment. `version` is the file's present version. seen_index is the log index
  * of the change for which the thread last dropped the pages.
@@ -259,12 +236,10 @@ void page_cache_discard(struct page_cache *pages, uint64_t ino);
 
 void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
 
-/*
- * Call at the GETXATTR that the kernel sends at the start of a buffered
+/* Call at the GETXATTR that the kernel sends at the start of a buffered
  * write(2), before it touches any page (record.h). If an append is expected and
  * the kernel has cached the file's last page, this function drops the file's
- * pages. is_alone says that no other host can write the file now.
- */
+ * pages. is_alone says that no other host can write the file now. */
 void page_cache_announce(struct page_cache *pages, pid_t thread, uint64_t ino,
 			 bool is_alone);
 

@@ -13,11 +13,9 @@
 
 #define CREDIT_COMMITS 20
 #define CREDIT_MIN_NS  (50 * NS_PER_MS)
-/*
- * If the pause between two changes is longer than this, they belong to
+/* If the pause between two changes is longer than this, they belong to
  * different runs (struct burst_run). The code adds the duration of two commits
- * to this limit, to allow for the time that a change itself takes.
- */
+ * to this limit, to allow for the time that a change itself takes. */
 #define PAUSE_MAX_NS NS_PER_SEC
 #define COST_MAX_NS  (500 * NS_PER_MS)
 

@@ -29,15 +29,11 @@
 struct burst_run {
 	uint64_t key; /* the thread id, or the directory's inode number */
 	int64_t since_raw_ns;
-	/*
-	 * Raw time at which this run (series of changes) ends. Each further
-	 * change moves that time on.
-	 */
+	/* Raw time at which this run (series of changes) ends. Each further
+	 * change moves that time on. */
 	int64_t until_raw_ns;
-	/*
-	 * The inode of the latest change; 0 if that change created, removed or
-	 * renamed a name.
-	 */
+	/* The inode of the latest change; 0 if that change created, removed or
+	 * renamed a name. */
 	uint64_t last_ino;
 	uint32_t changes;
 	bool is_burst;
@@ -47,10 +43,8 @@ struct burst_run {
 	} names, inodes, dated;
 };
 
-/*
- * The recent runs (series of changes), initially all zero. A new run replaces
- * the entry with the earliest until_raw_ns.
- */
+/* The recent runs (series of changes), initially all zero. A new run replaces
+ * the entry with the earliest until_raw_ns. */
 struct burst_runs {
 	struct burst_run runs[DELEG_BURST_RUNS];
 };

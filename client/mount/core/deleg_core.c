@@ -159,10 +159,8 @@ void deleg_core_resume(struct deleg_core *core,
 	core->number = progress.number;
 	core->done = progress.done;
 	core->outbox = *outbox;
-	/*
-	 * The mount's previous process has died, and may have returned the
-	 * delegation before that.
-	 */
+	/* The mount's previous process has died, and may have returned the
+	 * delegation before that. */
 	core->may_end = true;
 	core->change++;
 	core->effects |= DELEG_CORE_FLUSH | DELEG_CORE_SAVE;
@@ -186,8 +184,7 @@ bool deleg_core_waits_for_room(const struct deleg_core *core)
 	       !deleg_tree_is_broken(core->tree);
 }
 
-/*
- * Before a request about this inode goes to the cluster, some of the mount's
+/* Before a request about this inode goes to the cluster, some of the mount's
  * unsent changes must be there. Returns the number of the last such change.
  *
  * While the delegation is ENDING, the result is the last of all changes,
@@ -245,11 +242,9 @@ uint64_t deleg_core_barrier_begin(struct deleg_core *core,
 				  const DistributedFs__FileRequest *request,
 				  bool mutation)
 {
-	/*
-	 * An update of the access time need not wait until all delegated
+	/* An update of the access time need not wait until all delegated
 	 * changes are committed. It names the version of the file that was
-	 * read, and has no effect on any other version.
-	 */
+	 * read, and has no effect on any other version. */
 	const bool needs_all =
 		request->op != OP(ACCESSED) &&
 		(mutation || request->ino == 0 || request->op == OP(STATFS));

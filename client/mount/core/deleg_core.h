@@ -49,11 +49,9 @@ struct deleg_core_now {
 
 /* A period during which the cluster certainly keeps the delegation (H8). */
 struct deleg_core_lease {
-	/*
-	 * When the lease began. Each request that the cluster accepts renews
+	/* When the lease began. Each request that the cluster accepts renews
 	 * the lease. The lease then counts from just before the mount sent that
-	 * request for the first time.
-	 */
+	 * request for the first time. */
 	struct deleg_core_now start;
 	int64_t whole_ns;
 };
@@ -76,11 +74,9 @@ enum deleg_core_effect {
 	DELEG_CORE_LEASE_OVER = 1 << 5,
 	/* Changes are lost: stop the mount. loss_err has the cause. */
 	DELEG_CORE_LOST = 1 << 6,
-	/*
-	 * The cluster's disks are full, so writes have begun to wait for free
+	/* The cluster's disks are full, so writes have begun to wait for free
 	 * space. Their programs were already told that these writes had
-	 * succeeded.
-	 */
+	 * succeeded. */
 	DELEG_CORE_NO_ROOM = 1 << 7,
 };
 
@@ -111,12 +107,10 @@ struct deleg_core {
 	 * before raw_ns. May be NULL. */
 	bool (*has_cached)(void *ctx, int64_t raw_ns);
 	void *has_cached_ctx;
-	/*
-	 * Returns the last raw time at which a write to the file may have been
+	/* Returns the last raw time at which a write to the file may have been
 	 * under way outside the delegation, or INT64_MAX if a write still may
 	 * be. After such a write, the mount's own copy of the file's attributes
-	 * (in `tree`) may be wrong (H4). May be NULL.
-	 */
+	 * (in `tree`) may be wrong (H4). May be NULL. */
 	int64_t (*bypassed_raw_ns)(void *ctx, uint64_t ino);
 	void *bypassed_ctx;
 	unsigned int effects;
@@ -139,19 +133,15 @@ struct deleg_core {
 	 * of up to COMMAND_BATCH_MAX_BYTES. */
 	bool holds_trees;
 	bool long_batches;
-	/*
-	 * True if the mount has asked for whole subtrees in advance, before
+	/* True if the mount has asked for whole subtrees in advance, before
 	 * programs changed them. The delegation may then cover directories that
 	 * are missing from `tree`, the mount's copy of the delegated
-	 * directories.
-	 */
+	 * directories. */
 	bool is_ahead;
 	bool is_recalled;
-	/*
-	 * True if a program has tried to make a change while the delegation was
+	/* True if a program has tried to make a change while the delegation was
 	 * ENDING. That shows that the delegation has ended in the middle of the
-	 * program's work.
-	 */
+	 * program's work. */
 	bool is_missed;
 	bool stopping;
 
@@ -163,11 +153,9 @@ struct deleg_core {
 	/* Somebody waits for the changes up to this number, so they are sent at
 	 * once. */
 	uint64_t wanted;
-	/*
-	 * Changes are sent as commands, several in one batch. This is the
+	/* Changes are sent as commands, several in one batch. This is the
 	 * number of commands that the cluster has committed under this
-	 * delegation.
-	 */
+	 * delegation. */
 	uint64_t done;
 
 	struct deleg_core_flight {
@@ -188,53 +176,41 @@ struct deleg_core {
 	/* When the present batch was sent for the first time. */
 	struct deleg_core_now first_try;
 	int64_t retry_raw_ns;
-	/*
-	 * The number of commands that were sent in batches under this
+	/* The number of commands that were sent in batches under this
 	 * delegation, with or without an answer. The cluster may have all of
-	 * them.
-	 */
+	 * them. */
 	uint64_t sent;
 	/* The most bytes of a batch that one request carries; adapted to the
 	 * speed of the link. */
 	size_t slice_bytes;
-	/*
-	 * The most bytes in one batch of changes. It applies only if the
-	 * cluster accepts long batches (long_batches).
-	 */
+	/* The most bytes in one batch of changes. It applies only if the
+	 * cluster accepts long batches (long_batches). */
 	size_t batch_bytes;
 	bool is_log_full; /* the last batch got NOSPC */
-	/*
-	 * True once the cluster has ended the delegation by force. The
+	/* True once the cluster has ended the delegation by force. The
 	 * remaining batches of changes are then marked as late. The cluster
 	 * applies late batches only if no other session has changed the
-	 * delegated inodes.
-	 */
+	 * delegated inodes. */
 	bool is_late;
-	/*
-	 * A delegation's lease may run out while the write cache still has
+	/* A delegation's lease may run out while the write cache still has
 	 * older data. Before the mount ends that delegation, it must ask the
 	 * cluster whether that data may still be sent (H13). This flag is true
-	 * once that question is answered, or is known to be unnecessary.
-	 */
+	 * once that question is answered, or is known to be unnecessary. */
 	bool may_end;
 
-	/*
-	 * Large writes are not sent inside a batch. Their data goes to the
+	/* Large writes are not sent inside a batch. Their data goes to the
 	 * nodes in advance, as "deposits" (deleg_core_deposit.h). This struct
 	 * has the state for that, and is kept from one delegation to the next.
 	 */
 	struct deleg_core_stream {
 		uint64_t unsynced_bytes; /* written since the last fsync */
-		/*
-		 * The bytes that were written between the last two fsync calls.
-		 * An fsync with no new data does not count.
-		 */
+		/* The bytes that were written between the last two fsync calls.
+		 * An fsync with no new data does not count. */
 		uint64_t synced_bytes;
 		/* Writes up to this length are sent inside their batch, and
 		 * never as a deposit. */
 		size_t inline_bytes_max;
-		/*
-		 * True if the node has asked that the data of small writes be
+		/* True if the node has asked that the data of small writes be
 		 * sent in advance too, as deposits (FileReply.prefers_stores).
 		 */
 		bool is_preferred;
@@ -270,12 +246,10 @@ struct deleg_core {
 	bool is_acquiring;
 	int64_t not_before_raw_ns;
 	struct recall_pause pause;
-	/*
-	 * Raw time at which this mount last gave up a delegation because
+	/* Raw time at which this mount last gave up a delegation because
 	 * another client wanted it. It is set only if the mount had made enough
 	 * changes under that delegation, and no program was still making
-	 * changes.
-	 */
+	 * changes. */
 	int64_t handed_raw_ns;
 	struct deleg_walk walk;
 	struct burst_runs threads, dirs;
@@ -284,23 +258,17 @@ struct deleg_core {
 	int64_t commit_cost_ns;
 
 	struct deleg_core_return to_return;
-	/*
-	 * The number of the last delegation that the mount has given up because
-	 * the cluster refused one of its requests.
-	 */
+	/* The number of the last delegation that the mount has given up because
+	 * the cluster refused one of its requests. */
 	uint64_t given_up;
-	/*
-	 * The highest number of a delegation that the cluster has asked this
+	/* The highest number of a delegation that the cluster has asked this
 	 * mount to return. The mount must not begin to use a delegation with
-	 * this or a lower number.
-	 */
+	 * this or a lower number. */
 	uint64_t returned;
-	/*
-	 * True if the cluster may still record a delegation that this mount
+	/* True if the cluster may still record a delegation that this mount
 	 * does not use and cannot return now, for example because the mount
 	 * does not know its number. The mount then polls the node until the
-	 * cluster asks for that delegation back.
-	 */
+	 * cluster asks for that delegation back. */
 	bool has_stray;
 
 	/* Why changes were lost; RFS_ERR_OK if none were. */
@@ -362,12 +330,10 @@ int64_t deleg_core_gather_ns(const struct deleg_core *core);
 /* Is nothing left to send, and nothing in flight? */
 bool deleg_core_is_idle(const struct deleg_core *core);
 
-/*
- * Schedules the return of a delegation that the mount does not use. Only
+/* Schedules the return of a delegation that the mount does not use. Only
  * deleg_core_acquire.c and deleg_core_flush.c call this. Nothing is scheduled
  * if `number` is 0 (unknown), or if another return is pending. The mount then
- * waits until the cluster asks for the delegation back.
- */
+ * waits until the cluster asks for the delegation back. */
 void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
 
 /* --- a crash (H14) --- */
@@ -377,12 +343,10 @@ void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
  * copies of all later commands. In state NONE it needs no copies. */
 struct deleg_core_return deleg_core_progress(const struct deleg_core *core);
 
-/*
- * Continues the delegation of a mount process that has died, only to send its
+/* Continues the delegation of a mount process that has died, only to send its
  * changes and then return the delegation. *outbox has those changes, from
  * outbox_restore(); the core takes ownership of them. They count as a single
- * change in core->change.
- */
+ * change in core->change. */
 void deleg_core_resume(struct deleg_core *core,
 		       struct deleg_core_return progress,
 		       const struct outbox *outbox);

@@ -27,18 +27,14 @@
 #define SHARED_NS    (100 * NS_PER_MS)
 #define REFUSALS_MAX 9u
 
-/*
- * After the cluster has recalled a delegation from a remote client, the node
- * grants that client no directory for about this time (X9).
- */
+/* After the cluster has recalled a delegation from a remote client, the node
+ * grants that client no directory for about this time (X9). */
 #define HANDED_NS (400 * NS_PER_MS)
 
-/*
- * Listing this many names costs about as much as committing one change.
+/* Listing this many names costs about as much as committing one change.
  * Acquiring a directory needs a listing, so the mount acquires only directories
  * up to a certain number of names. That limit doubles whenever the directory's
- * recent changes have cost as much as listing that many names.
- */
+ * recent changes have cost as much as listing that many names. */
 #define NAMES_PER_CHANGE 256u
 #define NAMES_MAX	 (8 * DELEGATIONS_DIR_MAX)
 
@@ -59,12 +55,10 @@ static bool is_delegated(struct deleg_core *core, uint64_t dir)
 	       deleg_tree_place(core->tree, dir, &change) == DELEG_TREE_HERE;
 }
 
-/*
- * The mount counts the changes in a directory to measure its activity. Returns
+/* The mount counts the changes in a directory to measure its activity. Returns
  * true if this kind of change, such as a write, counts only once for each
  * inode. A program that creates or rewrites one file makes several such
- * changes.
- */
+ * changes. */
 static bool counts_once(const struct deleg_core_visit *visit)
 {
 	const struct command *command = visit->command;
@@ -134,12 +128,10 @@ bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit)
 	       (op == COMMAND_SETATTR && !visit->is_open);
 }
 
-/*
- * Returns true if the change creates a hard link in the visited directory. Such
+/* Returns true if the change creates a hard link in the visited directory. Such
  * a change is ignored in guessing which subtree a program walks, because cp -al
  * walks only its source tree. If its target tree counted too, the mount would
- * acquire the common ancestor of both trees.
- */
+ * acquire the common ancestor of both trees. */
 static bool gets_link(const struct deleg_core_visit *visit)
 {
 	return visit->command->op == COMMAND_LINK &&
@@ -176,11 +168,9 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	const bool is_warm = warm(visit, now.raw_ns) ||
 			     dates_directory(visit) || dir_changes > 0;
 
-	/*
-	 * The more changes a directory gets, the more names are worth listing
+	/* The more changes a directory gets, the more names are worth listing
 	 * to acquire it. Count also the changes that were made under an earlier
-	 * delegation.
-	 */
+	 * delegation. */
 	heat->changes = MAX(heat->changes, dir_changes);
 	goal->names_max = names_paid(heat);
 	goal->skips_numbers = deleg_core_acquire_is_upkeep(visit);
@@ -209,10 +199,8 @@ static int64_t cool_ns(struct deleg_core_heat *heat,
 	case DELEG_CORE_COUNTING:
 	case DELEG_CORE_QUOTA_FULL:
 		return QUOTA_NS;
-	/*
-	 * Another mount has the directory, but may not use it: that mount may
-	 * have acquired it only as part of a subtree. So retry soon.
-	 */
+	/* Another mount has the directory, but may not use it: that mount may
+	 * have acquired it only as part of a subtree. So retry soon. */
 	case DELEG_CORE_SHARED:
 		if (heat->refusals == REFUSALS_MAX)
 			return REFUSED_NS;
@@ -267,12 +255,10 @@ static enum deleg_core_stage stage_if_not_held(struct deleg_core_goal goal)
 	return goal.only_asks ? DELEG_CORE_NEEDLESS : DELEG_CORE_GRANTING;
 }
 
-/*
- * Returns the stage at which an acquire begins. For a file, an acquire "adopts"
+/* Returns the stage at which an acquire begins. For a file, an acquire "adopts"
  * it: it copies the file's attributes into the mount's tree. No file is adopted
  * twice, because another thread may have just adopted it and may be writing to
- * it.
- */
+ * it. */
 static enum deleg_core_stage first_stage(struct deleg_core *core,
 					 struct deleg_core_goal goal)
 {
@@ -285,10 +271,8 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 		return is_active && !deleg_tree_is_adopted(core->tree, goal.ino)
 			       ? DELEG_CORE_ASKING
 			       : DELEG_CORE_NEEDLESS;
-	/*
-	 * A program has removed the directory in the mount's local copy, and
-	 * the cluster may not know that yet.
-	 */
+	/* A program has removed the directory in the mount's local copy, and
+	 * the cluster may not know that yet. */
 	if (is_active &&
 	    deleg_tree_place(core->tree, goal.ino, &change) == DELEG_TREE_AWAY)
 		return DELEG_CORE_NEEDLESS;
@@ -296,10 +280,8 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 					   : stage_if_not_held(goal);
 }
 
-/*
- * Starts an acquire that has waited in the queue. The delegation's time limit
- * (its lease) is measured from now, before the first request is sent.
- */
+/* Starts an acquire that has waited in the queue. The delegation's time limit
+ * (its lease) is measured from now, before the first request is sent. */
 static void start(struct deleg_core *core, struct deleg_core_now now,
 		  struct deleg_core_acquire *acquire)
 {
@@ -318,10 +300,8 @@ static void request_numbers(uint64_t number,
 	request->length = NUMBERS;
 }
 
-/*
- * An acquire starts only when no change that bypasses the delegation is under
- * way. The listing of the directory could otherwise miss that change.
- */
+/* An acquire starts only when no change that bypasses the delegation is under
+ * way. The listing of the directory could otherwise miss that change. */
 enum deleg_core_acquire_step
 deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 			struct deleg_core_acquire *acquire,
@@ -431,10 +411,8 @@ static void granted(struct deleg_core_acquire *acquire,
 		list_names(acquire);
 }
 
-/*
- * Returns the reason why the request has failed with NOTSUP. reply->raft_index
- * is 0 if the node has refused the request without making a log entry.
- */
+/* Returns the reason why the request has failed with NOTSUP. reply->raft_index
+ * is 0 if the node has refused the request without making a log entry. */
 static enum deleg_core_obstacle
 unsupported(const DistributedFs__FileReply *reply)
 {
@@ -495,11 +473,9 @@ void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 	list_names(acquire);
 }
 
-/*
- * A listing does not contain extended attributes, and may lack an entry's other
+/* A listing does not contain extended attributes, and may lack an entry's other
  * attributes too. This marks such incomplete entries by setting their version
- * to 0. Their attributes are then not copied into the mount's tree.
- */
+ * to 0. Their attributes are then not copied into the mount's tree. */
 static void mark_incomplete(const struct raftfs_page *page)
 {
 	const DistributedFs__FileReply *reply = page->reply;
@@ -627,11 +603,9 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 	if (acquire->is_new) {
 		is_good = is_good &&
 			  begin_delegation(core, now, acquire, session);
-		/*
-		 * Return the delegation that this failed acquire may have
+		/* Return the delegation that this failed acquire may have
 		 * created. A request that got no answer may have created one
-		 * too.
-		 */
+		 * too. */
 		if (!is_good &&
 		    (acquire->number != 0 || acquire->err == RFS_ERR_UNKNOWN))
 			deleg_core_return_unused(core, acquire->number);
@@ -645,11 +619,9 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 			       : DELEG_CORE_NOT_NOW;
 	if (is_good)
 		return DELEG_CORE_HELD;
-	/*
-	 * The delegation may have ended meanwhile, for example because the
+	/* The delegation may have ended meanwhile, for example because the
 	 * cluster recalled it. The failure then says nothing about this
-	 * directory, and does not count as a refusal.
-	 */
+	 * directory, and does not count as a refusal. */
 	return !acquire->is_new && core->state != DELEG_CORE_ACTIVE
 		       ? DELEG_CORE_NOT_NOW
 		       : DELEG_CORE_REFUSED;

@@ -27,10 +27,8 @@ struct deleg_core_heat {
 	 * changes to one inode counts only once. */
 	uint64_t last_ino;
 	uint32_t changes;
-	/*
-	 * If the directory was refused for having too many names: the limit on
-	 * names that it exceeded. Otherwise 0.
-	 */
+	/* If the directory was refused for having too many names: the limit on
+	 * names that it exceeded. Otherwise 0. */
 	uint32_t refused_names;
 	uint8_t refusals;
 };
@@ -38,10 +36,8 @@ struct deleg_core_heat {
 struct deleg_core_goal {
 	uint64_t ino;
 	bool is_file;
-	/*
-	 * Do not ask the cluster to delegate anything more. Load the inode only
-	 * if the present delegation already covers it.
-	 */
+	/* Do not ask the cluster to delegate anything more. Load the inode only
+	 * if the present delegation already covers it. */
 	bool only_asks;
 	/* Request no inode numbers with a new delegation. They are requested
 	 * when a change first creates an inode. */
@@ -144,11 +140,9 @@ struct deleg_core_acquire {
 	uint64_t first_ino;
 	struct deleg_core_lease lease;
 	struct raftfs_attr attr;
-	/*
-	 * The inode's quota and extended attributes, encoded as in
+	/* The inode's quota and extended attributes, encoded as in
 	 * storaged/core/session/hold_terms.h. deleg_core_acquire_end() frees
-	 * this buffer.
-	 */
+	 * this buffer. */
 	uint8_t *terms;
 	size_t terms_bytes;
 	/* The pages of the listing. The driver frees them after

@@ -7,16 +7,13 @@
 
 #include "common/units.h"
 
-/*
- * The limit for the data in one deposit, as long as the link has not proved to
+/* The limit for the data in one deposit, as long as the link has not proved to
  * be fast. A deposit is file data that is sent ahead of its command. While it
  * is being sent, batches of commands wait behind it. The cluster breaks the
- * delegation if no batch arrives for too long.
- */
+ * delegation if no batch arrives for too long. */
 #define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
 
-/*
- * Data inside a batch goes into the log, which witness nodes store too. While a
+/* Data inside a batch goes into the log, which witness nodes store too. While a
  * witness cannot keep up with the log (N10), only writes up to this size are
  * sent inside their batch. Longer writes may be sent separately, as deposits.
  */
@@ -33,12 +30,10 @@
 #define GROUPS	 3u
 #define AGAIN_NS (250 * NS_PER_MS)
 
-/*
- * Deposits (data that is sent before its batch) occupy disk space before they
+/* Deposits (data that is sent before its batch) occupy disk space before they
  * are committed. The mount subtracts ROOM_MARGIN_BYTES from the free space, and
  * lets them fill an eighth of the rest. The write cache has the same rule
- * (client/mount/file/headroom.h).
- */
+ * (client/mount/file/headroom.h). */
 #define ROOM_MARGIN_BYTES (32 * MIB)
 #define ROOM_SHARES	  8u
 #define ROOM_VALID_NS	  (100 * NS_PER_MS)
@@ -114,13 +109,11 @@ static bool fills_group(const struct deleg_core_stream *stream,
 		       backlog_bytes_max(stream) / GROUPS;
 }
 
-/*
- * Returns when the deposit may be sent. Deposits are sent in groups, and the
+/* Returns when the deposit may be sent. Deposits are sent in groups, and the
  * last request of a group is marked so that the node syncs its disk. The mount
  * cannot know yet whether the newest deposit will be the last of its group. So
  * it holds that deposit back until another one follows, or until the group must
- * be sent.
- */
+ * be sent. */
 static int64_t send_raw_ns(const struct deleg_core *core,
 			   const struct deposit *deposit, bool is_latest)
 {
@@ -171,12 +164,10 @@ struct deposit *deleg_core_deposit_next(struct deleg_core *core,
 	return deposit;
 }
 
-/*
- * Updates stream->link_bytes, the estimate of how much data the cluster accepts
+/* Updates stream->link_bytes, the estimate of how much data the cluster accepts
  * in BACKLOG_NS. An answer that came sooner than BACKLOG_NS never lowers the
  * estimate. With little data in flight, the duration shows only the latency,
- * and not the bandwidth.
- */
+ * and not the bandwidth. */
 static void fit_backlog(struct deleg_core_stream *stream,
 			const struct deposit *deposit, int64_t now_ns)
 {

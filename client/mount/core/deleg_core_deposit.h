@@ -23,8 +23,7 @@ void deleg_core_deposit_room(struct deleg_core *core, struct deleg_core_now now,
  * none. */
 size_t deleg_core_deposit_window_bytes(const struct deleg_core *core);
 
-/*
- * Returns the length up to which a write's data always travels inside its batch
+/* Returns the length up to which a write's data always travels inside its batch
  * of commands. Only longer writes may be sent ahead of the batch, as deposits.
  */
 size_t deleg_core_deposit_inline_bytes(const struct deleg_core *core);

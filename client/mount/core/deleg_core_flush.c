@@ -11,12 +11,10 @@
 
 #define AGE_MIN_NS (5 * NS_PER_SEC)
 #define AGE_MAX_NS (30 * NS_PER_SEC)
-/*
- * The mount ends a delegation that has become too old. The age limit is the
+/* The mount ends a delegation that has become too old. The age limit is the
  * time that this many commits take, but lies between AGE_MIN_NS and AGE_MAX_NS.
  * A lower limit would waste time, because a new delegation costs a program such
- * as cp -r about ten commits.
- */
+ * as cp -r about ten commits. */
 #define AGE_COMMITS 150
 #define WALK_DIRS   8u
 
@@ -36,11 +34,9 @@ static int64_t renewal_raw_ns(const struct deleg_core *core)
 	return core->lease.start.raw_ns + core->lease.whole_ns / 3;
 }
 
-/*
- * Returns when the unsent changes must be sent. If there are none, returns the
+/* Returns when the unsent changes must be sent. If there are none, returns the
  * time at which a change made now would be due. The sending thread sleeps no
- * longer than that, so a new change need not wake it.
- */
+ * longer than that, so a new change need not wake it. */
 static int64_t changes_due_raw_ns(const struct deleg_core *core, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&core->outbox);
@@ -104,12 +100,10 @@ static bool send_return(struct deleg_core *core,
 	return true;
 }
 
-/*
- * Returns true if the mount must ask the cluster whether the write cache's data
+/* Returns true if the mount must ask the cluster whether the write cache's data
  * may still be sent (H13). It must ask if the cluster may have revoked the
  * delegation, and the cache has data that was written before the delegation
- * expired. To ask, the mount sends an empty batch with COMMAND_HOLD_LATE.
- */
+ * expired. To ask, the mount sends an empty batch with COMMAND_HOLD_LATE. */
 static bool must_ask(const struct deleg_core *core, struct deleg_core_now now)
 {
 	const struct deleg_core_lease *lease = &core->lease;
@@ -126,8 +120,7 @@ bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now)
 	       core->state == DELEG_CORE_ENDING && must_ask(core, now);
 }
 
-/*
- * Fills in the request for a batch. The batch's commands ("parts") are sent
+/* Fills in the request for a batch. The batch's commands ("parts") are sent
  * again until there is an answer; the cluster skips those that it already has.
  * A batch also renews the delegation's lease. Any attempt may be the one that
  * took effect, so the new lease is measured from the first attempt.
@@ -186,12 +179,10 @@ static bool sleep_until(int64_t raw_ns, int64_t *due_raw_ns)
 static bool is_worth_repeating(enum rfs_err err);
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data);
 
-/*
- * The data of a large write is sent before its command, as a "deposit". This
+/* The data of a large write is sent before its command, as a "deposit". This
  * function handles a failed deposit whose command is the next one to send.
  * After an outage or a full disk the deposit is repeated, because programs were
- * told that the write succeeded. Any other error loses the unsent changes.
- */
+ * told that the write succeeded. Any other error loses the unsent changes. */
 static void judge_first_deposit(struct deleg_core *core)
 {
 	struct deposit *deposit = core->outbox.deposits;
@@ -207,8 +198,7 @@ static void judge_first_deposit(struct deleg_core *core)
 	give_up(core, deposit->err, false);
 }
 
-/*
- * Call while the next command cannot be sent, because its data (a deposit) is
+/* Call while the next command cannot be sent, because its data (a deposit) is
  * not stored yet. Renews the delegation's lease by empty batches meanwhile,
  * except in two cases:
  * - Earlier commands have an unknown outcome. An empty batch might then not
@@ -269,10 +259,8 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 	if (outbox->deposits != NULL &&
 	    (outbox_has_begun(outbox) || must_send_all(core, now.raw_ns)))
 		return await_deposit(core, now, request, due_raw_ns);
-	/*
-	 * A batch is due, but none could be built. That means that memory has
-	 * run out, so try again soon.
-	 */
+	/* A batch is due, but none could be built. That means that memory has
+	 * run out, so try again soon. */
 	if (ending || outbox_has_begun(outbox))
 		return sleep_until(now.raw_ns + AGAIN_NS, due_raw_ns);
 	if (now.raw_ns >= renewal_raw_ns(core))
@@ -284,8 +272,7 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 
 /* --- answers --- */
 
-/*
- * Returns true if a request that has failed with this error should be sent
+/* Returns true if a request that has failed with this error should be sent
  * again. NOSPC usually means that the leader's log is full for the moment.
  * NOSPC may also come from one command inside the batch. The batch is then not
  * repeated for ever, because the cluster answers the repetition with HOLD_LOST.
@@ -330,24 +317,20 @@ static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
 	deleg_core_begin_end(core);
 }
 
-/*
- * Call it at the end of a delegation. After a recall, the mount normally pauses
+/* Call it at the end of a delegation. After a recall, the mount normally pauses
  * before it takes a new delegation. This function cancels the pause if the
  * delegation has carried enough changes, and the recall has interrupted no
  * program. Hosts that each finish a whole job before the next host begins need
- * no pause.
- */
+ * no pause. */
 static void judge_end(struct deleg_core *core, int64_t now_ns)
 {
 	const bool has_paid =
 		core->done >= DELEGATIONS_PARTS_PAID && !core->is_missed;
 
-	/*
-	 * A program may be walking a directory tree. Remember that walk if the
+	/* A program may be walking a directory tree. Remember that walk if the
 	 * delegation had many directories and was not recalled. The next
 	 * delegation then continues to acquire the same tree. Otherwise forget
-	 * the walk.
-	 */
+	 * the walk. */
 	if (core->is_recalled || core->dir_count < WALK_DIRS)
 		deleg_walk_end(&core->walk, core->is_recalled && !has_paid,
 			       now_ns);
@@ -372,12 +355,10 @@ static void commit_parts(struct deleg_core *core, uint32_t parts)
 	}
 }
 
-/*
- * Handles a successful batch, which has renewed the delegation's lease. The new
+/* Handles a successful batch, which has renewed the delegation's lease. The new
  * lease is measured from the first attempt to send the batch. A later attempt
  * may only have repeated commands that the cluster already had, and that renews
- * nothing.
- */
+ * nothing. */
 static void batch_arrived(struct deleg_core *core,
 			  const struct deleg_core_flight *flight)
 {
@@ -402,12 +383,10 @@ static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
 			    SLICE_BYTES_MIN);
 }
 
-/*
- * Adjusts the size of batches so that the cluster commits one batch in
+/* Adjusts the size of batches so that the cluster commits one batch in
  * LONG_BATCH_NS. The commits of all other clients wait behind a batch. The
  * commit time of a small batch is mostly latency, so measuring a small batch
- * never lowers the size.
- */
+ * never lowers the size. */
 static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 {
 	const uint64_t fitting =
@@ -423,11 +402,9 @@ static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 		core->slice_bytes = COMMAND_BATCH_MAX_BYTES;
 }
 
-/*
- * Ends the delegation after the cluster has refused a request; unsent changes
+/* Ends the delegation after the cluster has refused a request; unsent changes
  * are lost. The mount must still give the delegation back, because the cluster
- * keeps a delegation even after its batch has failed.
- */
+ * keeps a delegation even after its batch has failed. */
 static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data)
 {
 	if (!outbox_is_empty(&core->outbox) || loses_data)
@@ -453,10 +430,8 @@ static void batch_refused(struct deleg_core *core, struct deleg_core_now now,
 	}
 	if (flight->is_late && reply != NULL && parts > 0) {
 		commit_parts(core, (uint32_t)MIN(reply->value, parts));
-		/*
-		 * The cluster has committed all commands ("parts") of this
-		 * request. Its refusal concerns a later command.
-		 */
+		/* The cluster has committed all commands ("parts") of this
+		 * request. Its refusal concerns a later command. */
 		if (reply->value >= parts)
 			return;
 	}
@@ -496,11 +471,9 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	if (is_void)
 		outbox_void_deposits(&core->outbox);
-	/*
-	 * Repeat the request if its data must be stored again (is_void), or if
+	/* Repeat the request if its data must be stored again (is_void), or if
 	 * the error is temporary. A mount that is stopping repeats after a
-	 * temporary error only if the cluster has answered NO_SESSION.
-	 */
+	 * temporary error only if the cluster has answered NO_SESSION. */
 	if (is_void || (is_worth_repeating(err) &&
 			(!core->stopping || says_no_session(reply)))) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;

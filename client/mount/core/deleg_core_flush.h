@@ -18,12 +18,10 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 			   DistributedFs__FileRequest *request,
 			   int64_t *due_raw_ns);
 
-/*
- * Returns true if changes that bypass the delegation must wait, even though no
+/* Returns true if changes that bypass the delegation must wait, even though no
  * delegated change is unsent. That happens when the cluster may have revoked
  * the delegation. The mount then first asks the cluster whether the data in the
- * write cache may still be sent (H13).
- */
+ * write cache may still be sent (H13). */
 bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now);
 
 /* Reports the result of the request from deleg_core_flush_next(). `reply` may

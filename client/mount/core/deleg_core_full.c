@@ -46,11 +46,9 @@ deleg_core_full_judge(struct deleg_core *core,
 	case OP(UNLINK):
 	case OP(RMDIR):
 		return judge_removal(core, request, removed_ino);
-	/*
-	 * While the disks are full, these requests fail at once. If they
+	/* While the disks are full, these requests fail at once. If they
 	 * waited, the kernel would keep the directory locked, which blocks the
-	 * removals that could free space.
-	 */
+	 * removals that could free space. */
 	case OP(CREATE):
 	case OP(MKDIR):
 	case OP(MKNOD):

@@ -15,11 +15,9 @@
 /* The most bytes of unsent changes on a remote mount. This limit is lower,
  * because such a mount has only a limited time to send them after a recall. */
 #define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
-/*
- * The most unsent changes. Their number is limited because even the smallest
+/* The most unsent changes. Their number is limited because even the smallest
  * change needs a record in the shared memory that survives a crash. Sending
- * starts at once when half of this limit is reached.
- */
+ * starts at once when half of this limit is reached. */
 #define WAITING_CHANGES_MAX 65536u
 
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
@@ -177,13 +175,11 @@ static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 		core->change - core->committed > WAITING_CHANGES_MAX);
 }
 
-/*
- * Returns true if the change may be acknowledged now and sent later. If the
+/* Returns true if the change may be acknowledged now and sent later. If the
  * change relies on a file lock, the lock must belong to the delegation's
  * session. When that session ends and the lock is lost, the mount stops and
  * does not send the change. The loss of another session's lock would not stop
- * the mount.
- */
+ * the mount. */
 static bool may_wait(const struct deleg_core *core,
 		     const struct deleg_core_change *change)
 {
@@ -243,12 +239,10 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 }
 
-/*
- * Counts the change, to recognise bursts of changes. Bursts are counted for
+/* Counts the change, to recognise bursts of changes. Bursts are counted for
  * each thread and for each directory. This function counts a change for its
  * directory only if it is a change of names. The directory of a changed file is
- * not known yet, so deleg_core_acquire_pays() counts that case later.
- */
+ * not known yet, so deleg_core_acquire_pays() counts that case later. */
 static void note_attempt(struct deleg_core *core, struct deleg_core_now now,
 			 struct deleg_core_change *change)
 {
@@ -331,11 +325,9 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 			       : perform(core, now, change->command, change);
 	if (verdict == DELEG_TREE_WANTS && !change->was_refused)
 		return DELEG_CORE_ACQUIRE;
-	/*
-	 * The change touches delegated inodes, but must be sent directly to the
+	/* The change touches delegated inodes, but must be sent directly to the
 	 * cluster. The mount's copy of those inodes (the tree) would then lack
-	 * the change, so the delegation must end.
-	 */
+	 * the change, so the delegation must end. */
 	if (verdict != DELEG_TREE_LEAVE)
 		deleg_core_begin_end(core);
 	if (verdict == DELEG_TREE_LEAVE && offers(change))
@@ -343,11 +335,9 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 	return go_outside(core, now, change->command);
 }
 
-/*
- * Returns true if the write or fallocate(2) is small enough for a batch. A
+/* Returns true if the write or fallocate(2) is small enough for a batch. A
  * fallocate reserves no disk space. A large one is still sent to the node, so
- * that the node checks whether there is enough space.
- */
+ * that the node checks whether there is enough space. */
 static bool is_small(const struct deleg_core *core,
 		     const struct command *command)
 {
@@ -383,8 +373,7 @@ static struct command at_size(const struct command *asked, uint64_t size)
 	return command;
 }
 
-/*
- * Returns true if the write should become a deposit, whose data is sent as a
+/* Returns true if the write should become a deposit, whose data is sent as a
  * chunk before its batch. The disks must then sync twice, for the chunk and for
  * the batch. So deposits help only programs that write much between their
  * fsyncs. A large append is excluded, because an append must stay one change.
@@ -403,12 +392,10 @@ static bool wants_deposit(const struct deleg_core *core,
 		is_small(core, write));
 }
 
-/*
- * Divides a write into pieces. Each piece fits into one command, and crosses no
+/* Divides a write into pieces. Each piece fits into one command, and crosses no
  * file offset that is a multiple of window_bytes. Only the last piece marks the
  * FUSE request as done. So after a crash in between, the mount's next process
- * repeats the whole write (P1).
- */
+ * repeats the whole write (P1). */
 static enum deleg_core_step perform_in_pieces(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct command piece,
@@ -566,12 +553,10 @@ bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
 	if (!deleg_core_is_active(core, now) ||
 	    !deleg_core_is_behind(core, read->ino))
 		return false;
-	/*
-	 * A program reads back a large file that it is writing. The
+	/* A program reads back a large file that it is writing. The
 	 * delegation's tree does not keep the data of such a file, so it cannot
 	 * serve these reads. The write cache can, so make later writes to the
-	 * file bypass the delegation.
-	 */
+	 * file bypass the delegation. */
 	if (deleg_tree_is_streamed(core->tree, read->ino))
 		deleg_tree_send_away(core->tree, read->ino);
 	read->number = core->number;
@@ -616,11 +601,9 @@ static enum deleg_core_lookup_step look_here(struct deleg_core *core,
 	return DELEG_CORE_LOOKUP_ATTR;
 }
 
-/*
- * The lookup has found the inode's number in the delegation's tree, and the
+/* The lookup has found the inode's number in the delegation's tree, and the
  * cluster has now sent the inode's attributes. These two answers may be
- * combined only if the same delegation is still active.
- */
+ * combined only if the same delegation is still active. */
 static enum deleg_core_lookup_step attr_heard(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct deleg_core_lookup *lookup)

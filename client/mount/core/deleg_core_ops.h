@@ -1,8 +1,10 @@
 /* Operations of programs on a mount with directory delegations (deleg_core.h).
  *
- * A change takes one of two ways:
- *	delegated  carried out in the tree, answered, put into the outbox
- *	outside    made by the cluster, after all delegated ones
+ * A change takes one of two ways. A delegated change is made in the mount's own
+ * copy of the directories (the tree). The mount answers the program at once,
+ * and queues the change in the outbox, to send it later. A change outside the
+ * delegation is made by the cluster, after all delegated changes have arrived
+ * there.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
@@ -73,10 +75,8 @@ struct deleg_core_change {
 	 * `number` must reserve. */
 	struct reservation lack;
 	uint64_t number;
-	/*
-	 * True if reserving room in a quota has failed. The change then goes to
-	 * the cluster, which checks the quota itself.
-	 */
+	/* True if reserving room in a quota has failed. The change then goes to
+	 * the cluster, which checks the quota itself. */
 	bool is_unreserved;
 	bool has_asked_room;
 	/* The most data of this write in one deposit (a chunk that is sent
@@ -97,8 +97,7 @@ static inline bool deleg_core_is_write(const struct command *command)
 	return command->op == COMMAND_WRITE || command->op == COMMAND_FALLOCATE;
 }
 
-/*
- * Like deleg_core_change(), for a WRITE or FALLOCATE. With COMMAND_APPEND, the
+/* Like deleg_core_change(), for a WRITE or FALLOCATE. With COMMAND_APPEND, the
  * data is appended at the file's size in the mount's copy.
  *
  * After DELEG_CORE_OUTSIDE, do not call deleg_core_leave(). The core learns of
@@ -124,8 +123,7 @@ void deleg_core_reserve_heard(struct deleg_core *core,
  * has ended. */
 void deleg_core_leave(struct deleg_core *core);
 
-/*
- * Call before the cluster changes the inode in a way that the mount cannot
+/* Call before the cluster changes the inode in a way that the mount cannot
  * repeat in its local copy. For a directory, this ends the delegation. For a
  * file, the mount stops using its copy of the file. While the change is under
  * way, the callback core->bypassed_raw_ns must return INT64_MAX for that file.
@@ -146,12 +144,10 @@ bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
 		      uint64_t ino);
 
-/*
- * Like deleg_core_knows(), but only for reading attributes. It also returns
+/* Like deleg_core_knows(), but only for reading attributes. It also returns
  * true for a directory whose unsent changes wait for free disk space, even if
  * the delegation has expired. Programs need that directory's attributes to
- * resolve paths through it (H24).
- */
+ * resolve paths through it (H24). */
 bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
 		      uint64_t ino);
 
@@ -160,14 +156,12 @@ bool deleg_core_shows(struct deleg_core *core, struct deleg_core_now now,
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 			uint64_t ino, struct raftfs_attr *attr);
 
-/*
- * A read of a file whose old content only the cluster has, and whose recent
+/* A read of a file whose old content only the cluster has, and whose recent
  * writes only the mount has. Such a read need not wait until those writes are
  * committed (H4). Call deleg_core_read_begin(), and read the range from the
  * cluster without deleg_core_barrier_begin(). deleg_core_read_end() then copies
  * the mount's writes over that data. If either function returns false, make an
- * ordinary read.
- */
+ * ordinary read. */
 struct deleg_core_read {
 	uint64_t ino;
 	uint64_t offset;
@@ -192,11 +186,9 @@ enum deleg_core_lookup_step {
 	/* Get the attributes of `ino` from the cluster, and put the result into
 	 * `err` and `attr`. */
 	DELEG_CORE_LOOKUP_ATTR,
-	/*
-	 * The cluster's answer to the lookup may lack recent changes of this
+	/* The cluster's answer to the lookup may lack recent changes of this
 	 * mount. Get the attributes of `ino` from the cluster once more, and
-	 * use them as the answer.
-	 */
+	 * use them as the answer. */
 	DELEG_CORE_LOOKUP_AGAIN,
 };
 

@@ -18,10 +18,8 @@
 
 /* These kinds of keys are in the range that storaged/core leaves to its caller
  * (KV_HOST_PREFIX). */
-/*
- * Key of an inode whose content is in the cluster, and not in this tree. The
- * value is the number of the inode's last change.
- */
+/* Key of an inode whose content is in the cluster, and not in this tree. The
+ * value is the number of the inode's last change. */
 #define KEY_AWAY ((enum key_kind)0xf1)
 /* Maps a chunk to its inode and its data. */
 #define KEY_DATA    ((enum key_kind)0xf2)
@@ -50,24 +48,18 @@ struct deleg_tree {
 
 struct adopted {
 	uint64_t number;
-	/*
-	 * The file's version when it was adopted, that is, when its attributes
+	/* The file's version when it was adopted, that is, when its attributes
 	 * were copied from the cluster into this tree. Pages that the kernel
-	 * has cached from earlier versions are out of date.
-	 */
+	 * has cached from earlier versions are out of date. */
 	uint64_t version;
-	/*
-	 * The value of deleg_tree.link_era when the attributes were copied; 0
+	/* The value of deleg_tree.link_era when the attributes were copied; 0
 	 * if the file had only one name. Once deleg_tree.link_era is higher,
 	 * the copied link count may be wrong, so the attributes are no longer
-	 * used.
-	 */
+	 * used. */
 	uint64_t link_era;
-	/*
-	 * The smallest size that the file has had since its attributes were
+	/* The smallest size that the file has had since its attributes were
 	 * copied from the cluster. Below this offset, a range without data in
-	 * this tree is not a hole: the cluster has its content.
-	 */
+	 * this tree is not a hole: the cluster has its content. */
 	uint64_t old_bytes;
 	/* The allocated bytes below and above the offset old_bytes. The inode's
 	 * record counts only the extents in the copy. */
@@ -199,11 +191,9 @@ uint64_t deleg_tree_last_change(struct deleg_tree *tree, uint64_t ino)
 								: 0;
 }
 
-/*
- * Records a change of the inode. A removed file is marked as AWAY (only the
+/* Records a change of the inode. A removed file is marked as AWAY (only the
  * cluster has its content). A program that still has the file open then uses it
- * in the cluster.
- */
+ * in the cluster. */
 static void note_changed(struct deleg_tree *tree, uint64_t ino)
 {
 	uint64_t since;
@@ -409,11 +399,9 @@ void deleg_tree_disown_linked(struct deleg_tree *tree)
 	tree->link_era++;
 }
 
-/*
- * To "adopt" a file is to copy its attributes from the cluster into the tree. A
+/* To "adopt" a file is to copy its attributes from the cluster into the tree. A
  * link, rename or unlink adopts the file too. Programs often look at a file
- * after giving it a new name, and at its remaining names after removing one.
- */
+ * after giving it a new name, and at its remaining names after removing one. */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command)
 {
@@ -448,12 +436,10 @@ static bool empties(const struct command *command)
 	return command->op == COMMAND_SETATTR && cut_offset(command) == 0;
 }
 
-/*
- * Returns true if the tree has the file's attributes from the cluster (the file
+/* Returns true if the tree has the file's attributes from the cluster (the file
  * is "adopted"), and can make this change. The tree cannot overwrite or cut the
  * old content of a sparse file. It does not know where the holes are, so it
- * could not compute st_blocks afterwards.
- */
+ * could not compute st_blocks afterwards. */
 static bool can_change_adopted(struct deleg_tree *tree,
 			       const struct command *command)
 {
@@ -468,11 +454,9 @@ static bool can_change_adopted(struct deleg_tree *tree,
 	       cut_offset(command) >= adopted.old_bytes || empties(command);
 }
 
-/*
- * Returns how many bytes of new data the command overwrites or truncates. New
+/* Returns how many bytes of new data the command overwrites or truncates. New
  * data is data that was written under the delegation, at or after the offset
- * adopted.old_bytes. Returns 0 if the file has no struct adopted.
- */
+ * adopted.old_bytes. Returns 0 if the file has no struct adopted. */
 static uint64_t new_bytes_under(struct deleg_tree *tree,
 				const struct command *command)
 {
@@ -726,13 +710,11 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 
 /* --- quotas --- */
 
-/*
- * Returns an upper bound for the file's bytes that the cluster counts in
+/* Returns an upper bound for the file's bytes that the cluster counts in
  * quotas, but that this tree does not show. A chown charges them to the new
  * owner. There are two kinds. The tree lacks the extents that a file had before
  * the delegation. And the cluster may count overwritten or truncated extents
- * for a while (struct inode_remap).
- */
+ * for a while (struct inode_remap). */
 static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 {
 	struct adopted adopted;
@@ -840,12 +822,10 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 {
 	struct adopted data;
 
-	/*
-	 * attr->version must be a log index. inode->version cannot be used,
+	/* attr->version must be a log index. inode->version cannot be used,
 	 * because this tree numbers its changes locally. A file whose
 	 * attributes were copied from the cluster reports the version in its
-	 * struct adopted. Any other inode reports version 0.
-	 */
+	 * struct adopted. Any other inode reports version 0. */
 	if (!find_adopted(tree, inode->ino, &data))
 		data = (struct adopted){.new_allocated_bytes =
 						inode->allocated_bytes};

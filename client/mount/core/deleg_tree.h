@@ -74,15 +74,12 @@ void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
-/*
- * A file is "adopted" while the tree has a copy of its attributes from the
+/* A file is "adopted" while the tree has a copy of its attributes from the
  * cluster. Each adoption gets a unique number. Returns that number, or 0 if the
- * file is not adopted.
- */
+ * file is not adopted. */
 uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
-/*
- * Lets a file whose content is in this copy grow beyond
+/* Lets a file whose content is in this copy grow beyond
  * DELEG_TREE_FILE_BYTES_MAX. Call it before deleg_tree_judge() for a write at
  * the file's end. The file is then "streamed": the copy keeps its attributes,
  * but its data cannot be read from the copy.
@@ -99,19 +96,15 @@ bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino);
  * copy. */
 bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
 
-/*
- * Call it before a name in a directory that is not delegated is removed or
+/* Call it before a name in a directory that is not delegated is removed or
  * replaced. That name may be a hard link to any file with several names. So the
  * tree stops using the attributes that it has copied from the cluster for all
- * such files.
- */
+ * such files. */
 void deleg_tree_disown_linked(struct deleg_tree *tree);
 
-/*
- * Returns the file that should be adopted before this command; 0 if there is
+/* Returns the file that should be adopted before this command; 0 if there is
  * none. To adopt a file is to copy its attributes from the cluster, so that it
- * can be changed locally.
- */
+ * can be changed locally. */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command);
 
@@ -130,12 +123,10 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 					 const struct command *command,
 					 uint64_t *dir);
 
-/*
- * Call it before deleg_tree_do(). Returns true if the command needs more room
+/* Call it before deleg_tree_do(). Returns true if the command needs more room
  * in a quota than the delegation has reserved. The caller must then ask the
  * cluster to reserve *lack, and pass the `value` of the answer to
- * deleg_tree_add_room().
- */
+ * deleg_tree_add_room(). */
 bool deleg_tree_lacks_room(struct deleg_tree *tree,
 			   const struct command *command,
 			   struct reservation *lack);
@@ -189,13 +180,11 @@ void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
  * (DELEG_TREE_HERE), unless they say otherwise. */
 RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
 					      uint64_t ino, char **target);
-/*
- * Reads file data from the copy, and sets *got to its length. This also works
+/* Reads file data from the copy, and sets *got to its length. This also works
  * for a file whose older content only the cluster has (an "adopted" file). The
  * caller must then first read the same range from the cluster into `data`, at
  * any time after deleg_tree_adopt(). This function puts the newer writes over
- * it.
- */
+ * it. */
 RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 					  uint64_t offset, void *data,
 					  size_t bytes, size_t *got);

@@ -1,7 +1,5 @@
-/*
- * Recognises that a program works through a directory tree, by tracking the
- * common ancestor of the directories that it changes.
- */
+/* Recognises that a program works through a directory tree, by tracking the
+ * common ancestor of the directories that it changes. */
 #include "client/mount/core/deleg_walk.h"
 
 #include <string.h>
@@ -52,12 +50,10 @@ static void go_up(struct deleg_path *path, uint32_t levels)
 		path->count * sizeof(*path->dirs));
 }
 
-/*
- * walk->common is the common ancestor of the directories that a program has
+/* walk->common is the common ancestor of the directories that a program has
  * changed. This moves it up until it is an ancestor of `path` too. Returns
  * false if the change at `path` does not belong to the same walk through the
- * tree.
- */
+ * tree. */
 static bool meet(struct deleg_walk *walk, const struct deleg_path *path,
 		 int64_t now_ns)
 {
@@ -88,12 +84,10 @@ static bool is_walk(const struct deleg_walk *walk)
 	       walk->dated_dir == walk->common.dirs[0];
 }
 
-/*
- * Returns a number that identifies the file which the command changes. A
+/* Returns a number that identifies the file which the command changes. A
  * removal has only a name, so the name is hashed. Returns 0 for creations and
  * renames, so that they are not counted. A program that saves one file makes
- * several of those, and the file is counted at its write anyway.
- */
+ * several of those, and the file is counted at its write anyway. */
 static uint64_t file_of(const struct command *command)
 {
 	if (command->op == COMMAND_UNLINK || command->op == COMMAND_RMDIR)

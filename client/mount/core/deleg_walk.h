@@ -48,33 +48,25 @@ struct deleg_walk {
 	 * `seen`. */
 	struct deleg_path common;
 	int32_t process; /* the process of the latest visit */
-	/*
-	 * The directory in which the walk began, if the program began by
+	/* The directory in which the walk began, if the program began by
 	 * setting that directory's modification time, as rsync does; otherwise
-	 * 0.
-	 */
+	 * 0. */
 	uint64_t dated_dir;
-	/*
-	 * True while the program makes hard links, as cp -al does. `seen` then
-	 * has only the directories that contain the links' source files.
-	 */
+	/* True while the program makes hard links, as cp -al does. `seen` then
+	 * has only the directories that contain the links' source files. */
 	bool follows_links;
 
 	/* A ring with keys of the latest changed files, so that each file
 	 * counts once. */
 	uint64_t files[DELEG_WALK_FILES];
-	/*
-	 * The number of different files that the program has changed since
-	 * `common` was last set to another directory.
-	 */
+	/* The number of different files that the program has changed since
+	 * `common` was last set to another directory. */
 	uint64_t file_count;
 	int64_t changed_raw_ns; /* when file_count last rose */
 
-	/*
-	 * The path of the last walked subtree in which another client worked
+	/* The path of the last walked subtree in which another client worked
 	 * too. Before shared_until_raw_ns, the mount requests no delegation for
-	 * the whole subtree of any directory in this path.
-	 */
+	 * the whole subtree of any directory in this path. */
 	struct deleg_path shared;
 	int64_t shared_until_raw_ns;
 	struct recall_pause pause;
@@ -95,22 +87,18 @@ enum deleg_walk_step {
 	DELEG_WALK_LINKS_FROM, /* one of its files gets a link elsewhere */
 };
 
-/*
- * Call it for a change in the directory path->dirs[0], if that directory is not
+/* Call it for a change in the directory path->dirs[0], if that directory is not
  * delegated. If the change is part of a walk through a tree, the result says
  * which subtree the mount should acquire. That is 1 for the directory's own
- * subtree, 2 for its parent's, and so on. Otherwise the result is 0.
- */
+ * subtree, 2 for its parent's, and so on. Otherwise the result is 0. */
 uint32_t deleg_walk_visit(struct deleg_walk *walk,
 			  const struct deleg_path *path,
 			  enum deleg_walk_step step, int64_t now_ns);
 
-/*
- * Call after deleg_walk_visit(). Returns true if a program may be starting to
+/* Call after deleg_walk_visit(). Returns true if a program may be starting to
  * walk a tree: it has changed enough directories, but too few files so far. The
  * mount should then acquire the visited directory at once, but no whole subtree
- * yet.
- */
+ * yet. */
 bool deleg_walk_may_begin(const struct deleg_walk *walk);
 
 /* Forgets the present walk. Call it when the delegation has ended. is_contested

@@ -35,12 +35,10 @@ static struct file_deleg_file *find_or_add(struct file_deleg *deleg,
 	return file;
 }
 
-/*
- * After a recall, the mount pauses before it requests that file's delegation
+/* After a recall, the mount pauses before it requests that file's delegation
  * again. This function frees the record of each file whose pause ended more
  * than FILE_DELEG_PAUSE_NS ago. The record is kept that long so that the file's
- * next pause can be longer than the last.
- */
+ * next pause can be longer than the last. */
 static void forget_paused(struct file_deleg *deleg, int64_t now_ns)
 {
 	for (size_t i = deleg->count; i-- > 0;)
@@ -108,11 +106,9 @@ void file_deleg_taken(struct file_deleg *deleg, uint64_t ino, int64_t began_ns,
 		begin_pause(file, began_ns);
 }
 
-/*
- * Once the cluster has recalled any file, it revokes all file delegations of
+/* Once the cluster has recalled any file, it revokes all file delegations of
  * the session after a timeout. So this file's delegation is extended only if
- * the reply shows no recall at all.
- */
+ * the reply shows no recall at all. */
 void file_deleg_confirmed(struct file_deleg *deleg, uint64_t ino,
 			  int64_t began_ns, enum rfs_err err,
 			  const DistributedFs__FileReply *reply)
@@ -199,10 +195,8 @@ bool file_deleg_next_return(struct file_deleg *deleg, int64_t now_ns,
 	return next->count > 0 || next->ends;
 }
 
-/*
- * If returning the delegations has failed, the mount does not try again. The
- * cluster revokes them itself, some time after it first recalls one.
- */
+/* If returning the delegations has failed, the mount does not try again. The
+ * cluster revokes them itself, some time after it first recalls one. */
 void file_deleg_returned(struct file_deleg *deleg,
 			 const struct file_deleg_return *sent, enum rfs_err err,
 			 int64_t now_ns)

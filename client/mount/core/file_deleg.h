@@ -30,11 +30,9 @@
 /* The longest pause before the mount again requests the delegation of a file
  * that another session has wanted. */
 #define FILE_DELEG_PAUSE_NS NS_PER_SEC
-/*
- * The mount requests no file delegation for this time in two cases. Either the
+/* The mount requests no file delegation for this time in two cases. Either the
  * cluster does not support file delegations, or a request to return delegations
- * has failed and may still take effect.
- */
+ * has failed and may still take effect. */
 #define FILE_DELEG_REST_NS (10 * NS_PER_SEC)
 
 enum file_deleg_state {
@@ -89,13 +87,11 @@ void file_deleg_confirmed(struct file_deleg *deleg, uint64_t ino,
 			  int64_t began_ns, enum rfs_err err,
 			  const DistributedFs__FileReply *reply);
 
-/*
- * Returns true if the delegation is still valid, and sets *version to the
+/* Returns true if the delegation is still valid, and sets *version to the
  * file's version when the delegation was granted. Call it after copying the
  * uncommitted data, and before giving that data to a program. The delegation
  * may safely end after this call: the mount commits the data first, so other
- * sessions see that data too.
- */
+ * sessions see that data too. */
 RFS_MUST_USE bool file_deleg_holds(struct file_deleg *deleg, uint64_t ino,
 				   int64_t now_ns, uint64_t *version);
 

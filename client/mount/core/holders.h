@@ -18,17 +18,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/*
- * The size of the list of processes with exclusive locks. Further processes are
+/* The size of the list of processes with exclusive locks. Further processes are
  * not recorded. If such a process loses a lock, only its writes to the locked
- * file fail, and not all its writes.
- */
+ * file fail, and not all its writes. */
 #define HOLDERS_MAX 65536u
-/*
- * A process gets a separate entry for each open file description with a
+/* A process gets a separate entry for each open file description with a
  * flock(2) lock, because other processes can inherit that lock. This is the
- * most such entries for one process.
- */
+ * most such entries for one process. */
 #define HOLDERS_SHARED_MAX 4u
 #define HOLDERS_STOPPED	   UINT64_MAX
 

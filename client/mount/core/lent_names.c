@@ -11,12 +11,10 @@
 #include "common/treehash.h"
 #include "storaged/core/record/inode.h"
 
-/*
- * The kernel starts the cache timeout of a name only when the calling thread
+/* The kernel starts the cache timeout of a name only when the calling thread
  * runs again, which may be late. So the mount keeps the name's record for this
  * time after it should have expired. If the name changes in that time, the
- * mount still makes the kernel drop it.
- */
+ * mount still makes the kernel drop it. */
 #define GRACE_NS LEASES_TIMEOUT_NS
 
 /* An inode number that no name in the cluster has, so that a comparison always
@@ -77,12 +75,10 @@ static void expire(struct lent_names *lent, int64_t now_raw_ns)
 		remove_name(lent, name);
 }
 
-/*
- * Examines the next two directory records, and frees those that are no longer
+/* Examines the next two directory records, and frees those that are no longer
  * needed. It is called after each change of names. A record with
  * shut_until_raw_ns set is kept even without names, so it must be freed here
- * once that time has passed.
- */
+ * once that time has passed. */
 static void sweep(struct lent_names *lent, int64_t now_raw_ns)
 {
 	for (int i = 0; i < 2 && table_count(&lent->dirs) > 0; i++) {
@@ -181,13 +177,11 @@ static bool is_guarded(const struct lent_names *lent,
 	       lessee_has_kept(lent->lessee, dir->ino, dir->tick, now.lease_ns);
 }
 
-/*
- * Returns true if the kernel may have cached wrong names in this directory. The
+/* Returns true if the kernel may have cached wrong names in this directory. The
  * names are certainly right if the mount has had the directory's lease since
  * they were last checked, or if the directory's version is the same as then.
  * The version proves nothing after lessee_reset(), because the kernel may then
- * have names that the cluster never had.
- */
+ * have names that the cluster never had. */
 static bool is_in_doubt(const struct lent_names *lent,
 			const struct lent_dir *dir, uint64_t version,
 			struct lent_now now)
@@ -331,12 +325,10 @@ bool lent_names_wait_anew(const struct lent_names *lent,
 	return true;
 }
 
-/*
- * A directory's GETATTR may have to wait until the kernel has finished a change
+/* A directory's GETATTR may have to wait until the kernel has finished a change
  * of the directory's names. That wait is over once a later change has begun.
  * The kernel locks the directory for each change, so it must have finished the
- * earlier one.
- */
+ * earlier one. */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
 			       const struct lent_waiter *waiter,
@@ -366,11 +358,9 @@ void lent_names_dropped(struct lent_names *lent, uint64_t dir, const char *name,
 		remove_name(lent, found);
 }
 
-/*
- * Call it after the directory's cached names were compared with the cluster.
+/* Call it after the directory's cached names were compared with the cluster.
  * They now count as right, unless a name was added during the comparison. Such
- * a name was not compared.
- */
+ * a name was not compared. */
 void lent_names_checked(struct lent_names *lent, struct lent_dir *dir,
 			const struct lessee_look *look, uint64_t numbers)
 {

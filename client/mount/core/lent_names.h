@@ -51,19 +51,15 @@ struct lent_dir {
 	size_t count;
 	int64_t until_raw_ns; /* when the last of its names expires */
 
-	/*
-	 * These two record when the names that the kernel caches in this
+	/* These two record when the names that the kernel caches in this
 	 * directory were last known to be right. `tick` is the value that the
 	 * event counter lessee.tick had then. `version` is the directory's
-	 * version then, or 0 if unknown.
-	 */
+	 * version then, or 0 if unknown. */
 	uint64_t tick;
 	uint64_t version;
 	bool was_leased; /* the directory was leased at that tick */
-	/*
-	 * Tells when the kernel last got a name in this directory that may be
-	 * wrong, as a value of the counter lent_names.numbers.
-	 */
+	/* Tells when the kernel last got a name in this directory that may be
+	 * wrong, as a value of the counter lent_names.numbers. */
 	uint64_t doubt_number;
 
 	/* Until this time, a GETATTR of the directory waits because this mount
@@ -71,11 +67,9 @@ struct lent_dir {
 	 * change is written; 0 if there is no such change. */
 	int64_t shut_until_raw_ns;
 	int32_t changer; /* the thread that makes that change */
-	/*
-	 * Orders this mount's latest change of a name in the directory among
+	/* Orders this mount's latest change of a name in the directory among
 	 * other events. It is the value of the counter lent_names.numbers when
-	 * that change set shut_until_raw_ns.
-	 */
+	 * that change set shut_until_raw_ns. */
 	uint64_t change_number;
 	/* Counts the changes of names that have begun. change_number cannot do
 	 * that, because a rename sets it twice. */
@@ -84,10 +78,8 @@ struct lent_dir {
 	/* The number of waiting requests and running checks that refer to this
 	 * record. The record stays while there are any. */
 	unsigned int users;
-	/*
-	 * True while the mount compares the names that the kernel caches in
-	 * this directory with the cluster's. One such check is a "round".
-	 */
+	/* True while the mount compares the names that the kernel caches in
+	 * this directory with the cluster's. One such check is a "round". */
 	bool has_round;
 };
 
@@ -131,12 +123,10 @@ int64_t lent_names_lend(struct lent_names *lent,
 			const struct lent_lookup *lookup,
 			int64_t *until_raw_ns);
 
-/*
- * Records a name whose reply does not allow caching, but which the kernel may
+/* Records a name whose reply does not allow caching, but which the kernel may
  * still cache until until_raw_ns. That happens with a moved directory: the
  * kernel moves the directory's dentry to the new name, and keeps its old
- * timeout. Returns false if memory runs out.
- */
+ * timeout. Returns false if memory runs out. */
 RFS_MUST_USE bool lent_names_note(struct lent_names *lent,
 				  const struct lent_lookup *lookup,
 				  int64_t until_raw_ns);
@@ -179,22 +169,18 @@ RFS_MUST_USE bool lent_names_wait_anew(const struct lent_names *lent,
 				       const struct lent_dir *dir,
 				       struct lent_waiter *waiter);
 
-/*
- * Returns the raw time until which the GETATTR must wait at most. The wait ends
+/* Returns the raw time until which the GETATTR must wait at most. The wait ends
  * earlier when a check of the directory's names ends, if that check began after
- * the GETATTR arrived.
- */
+ * the GETATTR arrived. */
 int64_t lent_names_pass_raw_ns(const struct lent_names *lent,
 			       const struct lent_dir *dir,
 			       const struct lent_waiter *waiter,
 			       struct lent_now now);
 
-/*
- * Reports that the kernel's lock of the directory was seen to be free.
+/* Reports that the kernel's lock of the directory was seen to be free.
  * `numbers` is a value that the counter lent_names.numbers had before that. The
  * kernel holds the lock during each change of a name, so all changes that began
- * before `numbers` are over.
- */
+ * before `numbers` are over. */
 void lent_names_was_free(struct lent_dir *dir, uint64_t numbers);
 
 /* Reports that the kernel has dropped the name, and removes its record. Does
@@ -232,12 +218,10 @@ RFS_MUST_USE bool lent_names_move(struct lent_names *lent,
 				  struct lent_place from, struct lent_place to,
 				  bool exchange, int32_t changer,
 				  struct lent_now now);
-/*
- * Call it after writing the reply to a request that changed a name in `dir`.
+/* Call it after writing the reply to a request that changed a name in `dir`.
  * GETATTRs of `dir` wait for such a change, and from now on they wait at most
  * LENT_NAMES_CALLER_NS. Pass in `numbers` the value that lent->numbers had
- * before the reply.
- */
+ * before the reply. */
 void lent_names_change_end(struct lent_names *lent, uint64_t dir,
 			   uint64_t numbers, int64_t now_raw_ns);
 

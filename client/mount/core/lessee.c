@@ -11,11 +11,9 @@
 #include "common/treehash.h"
 
 #define SETTLE_NS (10 * NS_PER_MS)
-/*
- * Another session recalls leased inodes when it wants to change one. After
+/* Another session recalls leased inodes when it wants to change one. After
  * giving them back, the mount does not request them again for this time. That
- * lets the other session make its change, which it retries within 100 ms.
- */
+ * lets the other session make its change, which it retries within 100 ms. */
 #define TURN_NS (150 * NS_PER_MS)
 
 struct lessee *lessee_new(bool singly)

@@ -40,11 +40,9 @@
 /* A reply must be written within this time after lessee_lend(). A later reply
  * gets timeouts of 0 (K7). */
 #define LESSEE_REPLY_NS (LEASES_MARGIN_NS / 5)
-/*
- * After a recall, the mount requests leases cautiously in the whole block of
+/* After a recall, the mount requests leases cautiously in the whole block of
  * inode numbers around the recalled inode. It requests an inode of that block
- * only if no other session has changed the inode for this long (K2).
- */
+ * only if no other session has changed the inode for this long (K2). */
 #define LESSEE_QUIET_NS NS_PER_SEC
 
 struct lessee_block {
@@ -59,21 +57,17 @@ struct lessee_block {
 	uint64_t granted_tick;
 	uint64_t returned_tick;
 
-	/*
-	 * These three fields describe the latest recall of an inode of this
+	/* These three fields describe the latest recall of an inode of this
 	 * block. recalled_ino is the inode that another session wanted; 0 if
 	 * there was no recall. returned_index is the log index at which the
-	 * mount gave the lease back; UINT64_MAX until that index is known.
-	 */
+	 * mount gave the lease back; UINT64_MAX until that index is known. */
 	uint64_t recalled_ino;
 	uint64_t returned_index;
 	int64_t recalled_ns;
-	/*
-	 * After a recall, the other session needs some time to make its change.
+	/* After a recall, the other session needs some time to make its change.
 	 * turn_is_missed is true if lessee_hurry() has requested the recalled
 	 * inode again before that change. missed_turns counts how often that
-	 * has happened in a row.
-	 */
+	 * has happened in a row. */
 	bool turn_is_missed;
 	unsigned int missed_turns;
 };
@@ -83,10 +77,8 @@ struct lessee_block {
 struct lessee_slot {
 	uint32_t changing; /* the number of this mount's changes under way */
 	uint64_t tick;	   /* lessee.tick when the last such change ended. */
-	/*
-	 * No change that this mount has made in this slot has a higher log
-	 * index than this.
-	 */
+	/* No change that this mount has made in this slot has a higher log
+	 * index than this. */
 	uint64_t index;
 	/* No other session has changed a leased inode of this slot after this
 	 * log index. */
@@ -105,15 +97,12 @@ struct lessee_seen {
 	int64_t foreign_ns;
 	uint64_t told_version;
 	int64_t told_ns; /* when the kernel got told_version */
-	/*
-	 * The thread whose GETATTR was answered with the attributes of
+	/* The thread whose GETATTR was answered with the attributes of
 	 * told_version. It becomes -1 once the kernel has certainly processed
-	 * that answer.
-	 */
+	 * that answer. */
 	int32_t told_caller;
 	int64_t lent_ns;
-	/*
-	 * The thread that got the latest replies that let the kernel cache the
+	/* The thread that got the latest replies that let the kernel cache the
 	 * attributes; 0 if several threads got such replies. It matters because
 	 * the kernel processes a reply only when the calling thread runs again.
 	 */
@@ -172,21 +161,16 @@ struct lessee {
 	 * lease is trusted for LEASES_TIMEOUT_NS from then. */
 	int64_t confirmed_ns;
 	int64_t checked_ns, asked_ns, used_ns, resting_until_ns;
-	/*
-	 * The mount assumes until this time that programs work in a directory
-	 * that is delegated to it. It then requests leases less often.
-	 */
+	/* The mount assumes until this time that programs work in a directory
+	 * that is delegated to it. It then requests leases less often. */
 	int64_t held_until_ns;
-	/*
-	 * Counts the reads of attributes that found their inode without a
-	 * lease, since the last LESSEE_ASK.
-	 */
+	/* Counts the reads of attributes that found their inode without a
+	 * lease, since the last LESSEE_ASK. */
 	uint32_t want_count;
 	bool wants_block;
 	bool is_idle; /* all inodes but the open ones have been returned */
 
-	/*
-	 * `granted` has the inode ranges that the cluster granted at the last
+	/* `granted` has the inode ranges that the cluster granted at the last
 	 * LESSEE_ASK. The mount must still confirm them by a LESSEE_CHECK.
 	 * Before that, it waits for those of its changes of names that began
 	 * before the grant arrived.
@@ -234,25 +218,21 @@ struct lessee_look {
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen);
 
-/*
- * Requests the inode's lease at once, because a program waits for it. If
+/* Requests the inode's lease at once, because a program waits for it. If
  * another session has just recalled the inode, the mount first leaves that
  * session some time for its change. The mount doubles that time whenever it was
  * too short. Otherwise a few mounts could lease the inode in turn, and the
- * writer could never change it.
- */
+ * writer could never change it. */
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
 
 /* Marks an inode from a listing to be requested. Returns false if the inode is
  * leased already, or not worth requesting. */
 bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
 			const struct lessee_seen *seen);
-/*
- * Call this for each directory on the path above many listed inodes. It
+/* Call this for each directory on the path above many listed inodes. It
  * requests the directory's lease, even if the directory has just changed. At
  * most one path is requested each second. Calls with the same look->now_ns
- * belong to one path.
- */
+ * belong to one path. */
 void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look);
 /* Requests all wanted inodes at once, because a program waits for them. */
 void lessee_hurry_wanted(struct lessee *lessee);
@@ -261,34 +241,26 @@ void lessee_hurry_wanted(struct lessee *lessee);
  * block is leased early. */
 void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns);
 
-/*
- * Returns for how many more ns the lease keeps other sessions from changing the
+/* Returns for how many more ns the lease keeps other sessions from changing the
  * inode. `tick` is an earlier value of the event counter lessee->tick. The
- * result is 0 unless the inode has been leased ever since then.
- */
+ * result is 0 unless the inode has been leased ever since then. */
 int64_t lessee_left_ns(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		       int64_t now_ns);
-/*
- * Returns true if the mount has had the inode's lease without interruption
+/* Returns true if the mount has had the inode's lease without interruption
  * since the event counter lessee->tick had the value `tick`. The inode must
- * have been leased at that time.
- */
+ * have been leased at that time. */
 bool lessee_has_kept(const struct lessee *lessee, uint64_t ino, uint64_t tick,
 		     int64_t now_ns);
-/*
- * Returns true if this mount has had no change of an inode or name under way
+/* Returns true if this mount has had no change of an inode or name under way
  * since the event counter lessee->tick had the value `tick`. `hash` identifies
- * that inode or name.
- */
+ * that inode or name. */
 bool lessee_is_unchanged(const struct lessee *lessee, uint64_t hash,
 			 uint64_t tick);
 
-/*
- * Returns for how many ns the kernel may cache the attributes that were read in
+/* Returns for how many ns the kernel may cache the attributes that were read in
  * `look`. The result is 0 unless the inode was leased before that read, and
  * still is (K3). After any other result, the attributes count as "lent": a
- * recall must make the kernel drop them.
- */
+ * recall must make the kernel drop them. */
 int64_t lessee_lend(struct lessee *lessee, const struct lessee_look *look);
 
 /* Records that the reply to this read lets the kernel cache the attributes. */
@@ -300,12 +272,10 @@ void lessee_note_lent(const struct lessee_look *look, struct lessee_seen *seen);
 bool lessee_is_taken(const struct lessee_seen *seen, int32_t caller,
 		     int64_t now_ns);
 
-/*
- * Returns true if the lease proves that a cached answer, read at log index
+/* Returns true if the lease proves that a cached answer, read at log index
  * `index`, is still right (K14). `hash` identifies the inode or name that the
  * answer is about. `ino` is an inode that must change whenever the answer does,
- * so that its lease protects the answer.
- */
+ * so that its lease protects the answer. */
 bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 		   uint64_t index, int64_t now_ns);
 
@@ -319,12 +289,10 @@ size_t lessee_leased_blocks(const struct lessee *lessee);
  * have cached; 0 if there is none. */
 uint64_t lessee_first_lent(const struct lessee *lessee, struct hold_run run);
 void lessee_taken_back(struct lessee *lessee, uint64_t ino);
-/*
- * Returns the time at which all attributes that the kernel caches under the
+/* Returns the time at which all attributes that the kernel caches under the
  * lease have expired. After that time, the mount should not tell the kernel to
  * drop them. That would be useless, and could make the kernel ignore a reply
- * with new values.
- */
+ * with new values. */
 int64_t lessee_lapse_ns(const struct lessee *lessee);
 /* Sets *run to the inode numbers of the next block in which the kernel may have
  * cached attributes. Returns false if there is no such block. */
@@ -354,12 +322,10 @@ void lessee_reset(struct lessee *lessee);
 
 /* --- steps: lessee_steps.c --- */
 
-/*
- * The inodes that programs have open. When the mount gives back the lease of a
+/* The inodes that programs have open. When the mount gives back the lease of a
  * block of inodes, it keeps the open ones. Another session must then recall
  * such an inode before changing it, so the mount can first make the kernel drop
- * the inode's pages.
- */
+ * the inode's pages. */
 struct lessee_open {
 	const uint64_t *inos;
 	size_t count;

@@ -16,28 +16,22 @@
 /* The pause after the cluster has refused to grant leases. */
 #define REFUSED_NS (5 * NS_PER_SEC)
 
-/*
- * While programs work under a directory delegation, the mount needs few
+/* While programs work under a directory delegation, the mount needs few
  * commits. Requesting leases every ASK_NS would then add more commits than all
  * other work. So the mount requests them only every HELD_ASK_NS, or once
- * HELD_WANTS reads of attributes have lacked a lease.
- */
+ * HELD_WANTS reads of attributes have lacked a lease. */
 #define HELD_ASK_NS NS_PER_SEC
 #define HELD_WANTS  1024u
 
-/*
- * After a recall, the mount leaves the writer some time before it requests the
+/* After a recall, the mount leaves the writer some time before it requests the
  * inode again. If that time was too short, the mount doubles it. This is the
- * most doublings in a row, which gives 1.2 s.
- */
+ * most doublings in a row, which gives 1.2 s. */
 #define MISSED_TURNS_MAX 3u
 
-/*
- * A request lists its inodes as runs (ranges of inode numbers), and is filled
+/* A request lists its inodes as runs (ranges of inode numbers), and is filled
  * block by block. No further block is added once it has STEP_BLOCKS blocks, or
  * more than STEP_RUNS runs. That leaves room in the command for all runs of the
- * last block.
- */
+ * last block. */
 #define STEP_BLOCKS (COMMAND_NUMBERS_MAX / LESSEE_BLOCK)
 #define STEP_RUNS   (COMMAND_RUNS_MAX - LESSEE_BLOCK)
 
@@ -166,11 +160,9 @@ static void begin_check(struct lessee *lessee, struct lessee_step *step)
 	lessee->granted_count = 0;
 }
 
-/*
- * Adds the block's inodes to `step`, which gives their lease back to the
+/* Adds the block's inodes to `step`, which gives their lease back to the
  * cluster. Open files stay leased unless they were recalled. From now on,
- * replies do not let the kernel cache the inodes that are given back.
- */
+ * replies do not let the kernel cache the inodes that are given back. */
 static void give_up(struct lessee *lessee, struct lessee_block *block,
 		    struct lessee_open open, struct lessee_step *step)
 {
@@ -213,11 +205,9 @@ static void note_recall(struct lessee_block *block, uint64_t ino,
 	block->returned_index = UINT64_MAX;
 }
 
-/*
- * Writers may wait for further inodes besides the recalled one. This adds the
+/* Writers may wait for further inodes besides the recalled one. This adds the
  * blocks of those inodes to `step`, so that their lease is given back too.
- * Otherwise a writer would need another recall for each block.
- */
+ * Otherwise a writer would need another recall for each block. */
 static void give_up_awaited(struct lessee *lessee, struct lessee_open open,
 			    struct lessee_step *step)
 {

@@ -17,10 +17,8 @@
 
 /* How long an idle lock delegation is kept if the file has no locks. */
 #define KEEP_NS (100 * NS_PER_MS)
-/*
- * If programs still have locks on the file, an idle lock delegation is kept
- * this long after one lock was released.
- */
+/* If programs still have locks on the file, an idle lock delegation is kept
+ * this long after one lock was released. */
 #define KEEP_HELD_NS NS_PER_SEC
 /* If no program locks or unlocks the file for this time, the mount forgets that
  * the file was used before. */
@@ -118,12 +116,10 @@ static void write_out(struct lockfile *file)
 	file->unwritten = false;
 }
 
-/*
- * Call before the owner loses its exclusive locks in this range. Data written
+/* Call before the owner loses its exclusive locks in this range. Data written
  * under them must be committed before another mount gets the lock (F21). While
  * this mount has the file's lock delegation, the commit is postponed. The next
- * owner is then on this mount too, and sees the same pages.
- */
+ * owner is then on this mount too, and sees the same pages. */
 static void before_yielding(struct lockfile *file, const struct lock *range)
 {
 	if (!has_exclusive(file, range))
@@ -134,12 +130,10 @@ static void before_yielding(struct lockfile *file, const struct lock *range)
 		write_out(file);
 }
 
-/*
- * Updates file->held_in, the session that has the file's locks, and
+/* Updates file->held_in, the session that has the file's locks, and
  * file->fence, the only session in which writes to the file may take effect.
  * Call it after each change of the file's state, before a program gets its
- * answer.
- */
+ * answer. */
 static void publish(struct lockfile *file)
 {
 	const bool has_locks = file->table.count > 0;
@@ -165,12 +159,10 @@ static void lapse(struct lockfile *file)
 	file->in_doubt = true;
 }
 
-/*
- * Marks the locks as lost, because their session has ended. Changed pages of
+/* Marks the locks as lost, because their session has ended. Changed pages of
  * mmap(2) are written out now, while the file's writes are still valid only in
  * the ended session. These writes fail on purpose, so that the pages are
- * dropped.
- */
+ * dropped. */
 static void lose_locks(struct lockfile *file)
 {
 	file->in_doubt = false;
@@ -220,12 +212,10 @@ static enum rfs_err ask_about(struct lockfile *file, enum lockcall_op op,
 
 /* --- doubts: the cluster may have locks that the mount's table lacks --- */
 
-/*
- * Sets in_doubt, because the cluster may have granted this lock although the
+/* Sets in_doubt, because the cluster may have granted this lock although the
  * mount has no answer. Granting a shared lock also makes the owner's exclusive
  * locks in its range shared. So for a shared lock, this function makes them
- * shared in the mount's table too.
- */
+ * shared in the mount's table too. */
 static void doubt_about(struct lockfile *file, const struct lock *lock)
 {
 	const struct lock *held;
@@ -275,8 +265,7 @@ static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
-/*
- * The session that had the file's locks has ended. This stage runs after the
+/* The session that had the file's locks has ended. This stage runs after the
  * attempt to open a new session.
  *
  * If the new session got the locks back, the mount still sends its table of
@@ -391,11 +380,9 @@ static enum rfs_err give_back(struct lockfile *file)
 	return RFS_ERR_OK;
 }
 
-/*
- * Returns the raw time at which the mount gives the file's lock delegation
+/* Returns the raw time at which the mount gives the file's lock delegation
  * back, if no lock request comes before. Returns INT64_MAX if the mount keeps
- * the delegation.
- */
+ * the delegation. */
 static int64_t idle_raw_ns(const struct lockfile *file)
 {
 	int64_t keep_ns = file->use_count > 1 ? KEEP_NS : 0;
@@ -412,10 +399,8 @@ static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 {
 	const bool is_idle = file->now_ns >= idle_raw_ns(file);
 
-	/*
-	 * An idle lock delegation is given back to the cluster below. That may
-	 * fail, so set the time of the next attempt now.
-	 */
+	/* An idle lock delegation is given back to the cluster below. That may
+	 * fail, so set the time of the next attempt now. */
 	if (is_idle)
 		file->return_raw_ns = file->now_ns + LOOK_NS;
 	if (err == RFS_ERR_OK && file->mode == LOCKFILE_BORROWED &&
@@ -426,8 +411,7 @@ static enum rfs_err return_if_wanted(struct lockfile *file, enum rfs_err err)
 
 /* --- releasing; `lock` is always that of file->request --- */
 
-/*
- * Call after the cluster has changed locks of this owner. Another thread of the
+/* Call after the cluster has changed locks of this owner. Another thread of the
  * same owner may be waiting for an overlapping lock. The cluster may have
  * granted that lock already, and this change may have removed it again. So this
  * function sets in_doubt, which makes the mount send its table of locks again.
@@ -530,12 +514,10 @@ static enum walindex_kind index_kind(const struct lockfile *file)
 	return walindex_kind_of(&file->request->lock);
 }
 
-/*
- * Judges the result of LOCKCALL_READ_MAGIC, which reads the file's first bytes.
+/* Judges the result of LOCKCALL_READ_MAGIC, which reads the file's first bytes.
  * Returns NO_LOCKS if they show an SQLite index or an LMDB lock file, as `kind`
  * says. Databases map such a file into memory, so two mounts must not share it.
- * A file that cannot be read is not refused.
- */
+ * A file that cannot be read is not refused. */
 static enum rfs_err refuse_index(struct lockfile *file, enum walindex_kind kind,
 				 enum rfs_err err)
 {
@@ -591,10 +573,8 @@ static enum rfs_err refuse_again(struct lockfile *file, enum rfs_err err)
 	return file->request->err;
 }
 
-/*
- * Makes `err` the request's result. The caller may schedule further steps
- * (stages) to clean up; their results are ignored.
- */
+/* Makes `err` the request's result. The caller may schedule further steps
+ * (stages) to clean up; their results are ignored. */
 static void keep_refusal(struct lockfile *file, enum rfs_err err)
 {
 	file->request->err = err;
@@ -632,12 +612,10 @@ static enum rfs_err read_after_grant(struct lockfile *file, enum rfs_err err)
 	return take_or_undo(file, refuse_index(file, WALINDEX_LMDB, err));
 }
 
-/*
- * Handles a lock that the cluster has granted. If another client may use the
+/* Handles a lock that the cluster has granted. If another client may use the
  * file as an LMDB lock file, this reads the file's magic number again. It may
  * have been missing at the first read, because the file's creator can write it
- * at any time while it has its exclusive lock.
- */
+ * at any time while it has its exclusive lock. */
 static enum rfs_err accept_grant(struct lockfile *file)
 {
 	file->request->ticket = 0;
@@ -700,12 +678,10 @@ static enum rfs_err tested_index(struct lockfile *file, enum rfs_err err)
 	return ask(file, LOCKCALL_READ_MAGIC, NULL, read_index);
 }
 
-/*
- * Returns true if the mount must make a test before it takes the lock: does
+/* Returns true if the mount must make a test before it takes the lock: does
  * another client use the file as an index of SQLite or LMDB? The test for LMDB
  * is skipped if is_byte_0_foreign is set, because take() has then read the
- * file's magic number already.
- */
+ * file's magic number already. */
 static bool must_test_index(const struct lockfile *file)
 {
 	return index_kind(file) == WALINDEX_SQLITE ||
@@ -1064,8 +1040,7 @@ const struct lockfile *lockfile_successor(const struct lockfile *file,
 	return copy;
 }
 
-/*
- * A new process of the mount continues with the file's state. The cluster may
+/* A new process of the mount continues with the file's state. The cluster may
  * still have waiting requests of the old process. Setting in_doubt makes the
  * mount send its table of locks again, which removes those requests.
  *
@@ -1098,13 +1073,11 @@ static int64_t pause_ns(const struct lockfile *file,
 		   RETRY_MAX_NS);
 }
 
-/*
- * Returns when the file's record may be freed. The record stays for a while in
+/* Returns when the file's record may be freed. The record stays for a while in
  * two cases. After an idle lock delegation was given back, the record shows
  * whether the file is soon used again. After an exclusive lock on byte 0 has
  * failed, LMDB asks for a shared lock, and the mount must remember that
- * failure.
- */
+ * failure. */
 static int64_t forget_raw_ns(const struct lockfile *file)
 {
 	const bool is_kept =

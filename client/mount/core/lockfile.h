@@ -44,10 +44,8 @@ struct lockfile_request {
 	/* For RELEASE: the mount has unsent changes, which must be committed
 	 * before the lock is released (F51). */
 	bool sends_first;
-	/*
-	 * True if the owner of this request may hold byte-range locks, on this
-	 * file or another. Its wait could then be part of a deadlock.
-	 */
+	/* True if the owner of this request may hold byte-range locks, on this
+	 * file or another. Its wait could then be part of a deadlock. */
 	bool has_ranges;
 	int64_t begun_raw_ns;
 	/* How long the request is retried during an outage, counted from
@@ -121,10 +119,8 @@ struct lockfile {
 	_Atomic bool recalled;
 	/* The session that has the file's locks; 0 if there are no locks. */
 	_Atomic uint64_t held_in;
-	/*
-	 * The latest new session that has got the file's locks back after their
-	 * own session had ended. The driver sets it.
-	 */
+	/* The latest new session that has got the file's locks back after their
+	 * own session had ended. The driver sets it. */
 	_Atomic uint64_t heir;
 
 	/* Outputs for the driver. */
@@ -142,27 +138,19 @@ struct lockfile {
 	/* The locks' session has ended, and no new session is in use yet. */
 	bool has_lapsed;
 	bool lost;
-	/*
-	 * True if an mmap(2) mapping of the file may have unsent changes that
-	 * were made under a lock, and that lock has been released since.
-	 */
+	/* True if an mmap(2) mapping of the file may have unsent changes that
+	 * were made under a lock, and that lock has been released since. */
 	bool unwritten;
-	/*
-	 * The file may be the shared index of an SQLite or LMDB database. True
-	 * once the mount has warned that another client uses that index too.
-	 */
+	/* The file may be the shared index of an SQLite or LMDB database. True
+	 * once the mount has warned that another client uses that index too. */
 	bool warned;
-	/*
-	 * True if another client may have locked byte 0 of the file since this
+	/* True if another client may have locked byte 0 of the file since this
 	 * mount last locked that byte. LMDB locks byte 0 of its lock file
-	 * (walindex.h).
-	 */
+	 * (walindex.h). */
 	bool is_byte_0_foreign;
-	/*
-	 * If a call could not reach the cluster during this pass over the
+	/* If a call could not reach the cluster during this pass over the
 	 * requests (a "round"), this is its error; otherwise RFS_ERR_OK. After
-	 * such an error, no call is tried until the next round.
-	 */
+	 * such an error, no call is tried until the next round. */
 	enum rfs_err outage;
 	int64_t used_raw_ns;
 	/* The lock delegation is not requested before this time. */
@@ -209,8 +197,7 @@ enum lockcall_op lockfile_reclaim_op(const struct locktable *table,
  * driver must then save the file's state before it makes the call. */
 bool lockfile_call_changes(const struct lockfile *file);
 
-/*
- * Returns the state of the file's locks to save for a crash, so that the
+/* Returns the state of the file's locks to save for a crash, so that the
  * mount's next process can continue from it. That state has only locks that the
  * cluster certainly has, whatever happens to the waiting requests and to the
  * call in progress.

@@ -280,11 +280,9 @@ struct loss_cursor losses_open(const struct losses *losses, uint64_t ino,
 	};
 }
 
-/*
- * Records that the process gets an error for its lost writes to the inode.
+/* Records that the process gets an error for its lost writes to the inode.
  * Returns true if it was the last such writer, so that all of them have now got
- * an error.
- */
+ * an error. */
 static bool tell_writer(struct losses *losses, uint64_t ino,
 			enum loss_call call, int32_t process)
 {

@@ -30,16 +30,13 @@
 /* The most processes with lost writes that are recorded. Further ones count as
  * unknown (LOSSES_ANYBODY). */
 #define LOSSES_WRITERS_MAX 4096u
-/*
- * An inode number that stands for the whole mount. A struct loss_cursor with
+/* An inode number that stands for the whole mount. A struct loss_cursor with
  * this number works like syncfs(2): one call fails after a loss of data in any
- * file, and later calls succeed.
- */
+ * file, and later calls succeed. */
 #define LOSSES_ANY 0u
 /* A process id that stands for an unknown process. */
 #define LOSSES_ANYBODY 0
-/*
- * If a process has lost writes to a file and has had no error yet, other
+/* If a process has lost writes to a file and has had no error yet, other
  * processes that open the file get errors too. They get them for at most this
  * long. The limit is longer than PostgreSQL's default of 300 s between syncs.
  */
@@ -68,12 +65,10 @@ struct loss_record {
 	bool has_unknown_writer;
 };
 
-/*
- * The processes that have lost writes, and have not been given an error since.
+/* The processes that have lost writes, and have not been given an error since.
  * The struct is kept in the mount's shared memory, so its layout is part of
  * that format (base/mountstate.h). It must be valid after every single store to
- * it, because the mount may crash at any time.
- */
+ * it, because the mount may crash at any time. */
 struct loss_writers {
 	_Atomic uint64_t used; /* entries from this index on are free */
 	struct loss_writer {
@@ -91,33 +86,27 @@ struct losses {
 	size_t record_count;
 	struct {
 		uint64_t first_ino, last_ino;
-		/*
-		 * When the table of records is full, losses are kept only as
+		/* When the table of records is full, losses are kept only as
 		 * this range of inode numbers. Each inode in the range that has
 		 * no record counts as having lost data. `number` is the value
 		 * of `count` when the range was last extended; 0 if there is no
-		 * range.
-		 */
+		 * range. */
 		uint64_t number;
 	} range;
 
 	/* The processes whose writes were lost. This struct owns the list,
 	 * unless `copy` is set. */
 	struct loss_writers *writers;
-	/*
-	 * A copy of this state in shared memory, which survives a crash of the
-	 * mount (losses_copy.h); NULL if there is none.
-	 */
+	/* A copy of this state in shared memory, which survives a crash of the
+	 * mount (losses_copy.h); NULL if there is none. */
 	struct losses_copy *copy;
 };
 
 /* The state of one open file description. */
 struct loss_cursor {
 	uint64_t ino;
-	/*
-	 * The mount's number of data losses (losses.count) when `stop` was last
-	 * updated.
-	 */
+	/* The mount's number of data losses (losses.count) when `stop` was last
+	 * updated. */
 	uint64_t count;
 	/* The error with which every call fails; RFS_ERR_OK if the description
 	 * is not stopped. */
@@ -171,8 +160,9 @@ RFS_MUST_USE enum rfs_err losses_rely_on(const struct losses *losses,
  * matter. */
 void losses_emptied(struct losses *losses, uint64_t ino);
 
-/* For an unmount: returns the number of files whose loss no call has reported,
- * and clears their is_unheard. */
+/* Call it at an unmount. Returns the number of files that have lost writes
+ * without any program having got an error for that. Clears the flag is_unheard
+ * of these files, so that each counts only once. */
 unsigned int losses_take_files(struct losses *losses);
 
 /* Forgets those processes with lost writes to the inode that have ended. With
@@ -180,8 +170,7 @@ unsigned int losses_take_files(struct losses *losses);
 void losses_reap(struct losses *losses, uint64_t ino,
 		 bool (*is_alive)(int32_t process));
 
-/*
- * Adds `seconds` to the age of each loss, and forgets the losses that were
+/* Adds `seconds` to the age of each loss, and forgets the losses that were
  * reported. A loss is kept if stops_any() returns true for its inode. That
  * means that calls through some open description of the inode must still fail.
  *

@@ -26,11 +26,9 @@ struct losses_image {
 	} records[LOSSES_RECORDS_MAX];
 };
 
-/*
- * The record of lost changes, in memory that survives a crash. It has two
+/* The record of lost changes, in memory that survives a crash. It has two
  * images, so that one stays valid while the other is written. All zero is the
- * empty state.
- */
+ * empty state. */
 struct losses_copy {
 	/* The index of the valid image. Updates write the other image, and then
 	 * switch. */

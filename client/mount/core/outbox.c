@@ -334,11 +334,9 @@ static enum rfs_err add_write(struct outbox *outbox,
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
-	/*
-	 * Save a copy of the change, for recovery after a crash. The change is
+	/* Save a copy of the change, for recovery after a crash. The change is
 	 * merged into outbox->write, which will be the command at position
-	 * next_part.
-	 */
+	 * next_part. */
 	if (!save(outbox->next_part, change, encode(outbox, change)))
 		return RFS_ERR_NOMEM;
 	memcpy(write->data + write->bytes, command->data.data,
@@ -429,12 +427,10 @@ static enum rfs_err replace_last(struct outbox *outbox, struct outchange change,
 
 /* --- adding --- */
 
-/*
- * Returns true if outbox->write, the latest write, still fits into the last
+/* Returns true if outbox->write, the latest write, still fits into the last
  * batch, but would not fit with more_bytes added. The write should then enter
  * the batch now. Otherwise it would need a new batch, and the rest of the last
- * batch would stay empty.
- */
+ * batch would stay empty. */
 static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
 {
 	const struct outbatch *batch = DL_LAST(outbox->batches);
@@ -488,12 +484,10 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 		.command = &command,
 		.new_ino = copy->head.new_ino,
 		.ts_ns = copy->head.ts_ns,
-		/*
-		 * A restored write that is longer than inline_bytes_max is sent
+		/* A restored write that is longer than inline_bytes_max is sent
 		 * before its batch, as a deposit. Such a write was a deposit
 		 * before the crash too, so the cluster is known to accept
-		 * deposits.
-		 */
+		 * deposits. */
 		.window_bytes = COMMAND_CHUNK_MAX_BYTES,
 		.inline_bytes_max = COMMAND_INLINE_MAX_BYTES,
 	};

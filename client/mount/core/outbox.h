@@ -16,11 +16,9 @@
 
 #include "storaged/core/command.h"
 
-/*
- * Consecutive writes are merged up to this size. A larger write is allowed only
+/* Consecutive writes are merged up to this size. A larger write is allowed only
  * if the cluster has said that it accepts large batches (long_batches in its
- * reply).
- */
+ * reply). */
 #define OUTBOX_WRITE_BYTES_MAX (128u * 1024)
 
 /* A batch of commands ("parts"), which becomes one entry of the log. */
@@ -29,10 +27,8 @@ struct outbatch {
 	uint8_t *data;
 	size_t bytes;
 	size_t room_bytes;
-	/*
-	 * The offset in `data` of the batch's last command. It is valid only
-	 * until the batch is closed.
-	 */
+	/* The offset in `data` of the batch's last command. It is valid only
+	 * until the batch is closed. */
 	size_t last_at;
 	uint32_t parts;
 	/* The batch is being sent, and takes no more parts. */
@@ -41,11 +37,9 @@ struct outbatch {
 	 * COMMAND_HOLD_XATTRS. */
 	bool has_xattrs;
 	int64_t since_raw_ns; /* when its first change was made */
-	/*
-	 * The mount numbers its changes, and may merge several into one
+	/* The mount numbers its changes, and may merge several into one
 	 * command. For each command of the batch, this is the number of its
-	 * last change.
-	 */
+	 * last change. */
 	uint64_t changes[COMMAND_PARTS_MAX];
 };
 
@@ -54,10 +48,8 @@ struct outbatch {
 struct deposit {
 	struct deposit *prev, *next;
 	enum { DEPOSIT_UNSENT = 0, DEPOSIT_SENT, DEPOSIT_DURABLE } state;
-	/*
-	 * The batch that contains this deposit's write command; NULL after
-	 * outbox_fini().
-	 */
+	/* The batch that contains this deposit's write command; NULL after
+	 * outbox_fini(). */
 	struct outbatch *batch;
 	size_t at; /* the offset of that write command in `batch` */
 	uint8_t *data;
@@ -86,10 +78,8 @@ struct outrights {
 
 /* One change, as the next process needs it after a crash (H14). */
 struct outcopy {
-	/*
-	 * This struct is stored in shared memory that survives a crash, so its
-	 * layout is fixed.
-	 */
+	/* This struct is stored in shared memory that survives a crash, so its
+	 * layout is fixed. */
 	struct outcopy_head {
 		/* The position of the change's command among all commands of
 		 * the delegation, from 0. Merged changes have the same
@@ -136,12 +126,10 @@ struct outchange {
 	int64_t ts_ns;
 	uint64_t change;
 	int64_t raw_ns;
-	/*
-	 * If window_bytes is not 0, the write may be merged with others, up to
+	/* If window_bytes is not 0, the write may be merged with others, up to
 	 * the next file offset that is a multiple of window_bytes. If the
 	 * merged write is longer than inline_bytes_max, its data is sent ahead
-	 * of the batch (a deposit).
-	 */
+	 * of the batch (a deposit). */
 	size_t window_bytes;
 	size_t inline_bytes_max;
 	/* Called with a copy of the change before the change is added. Returns
@@ -158,8 +146,7 @@ void outbox_fini(struct outbox *outbox);
 RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
 				     const struct outchange *change);
 
-/*
- * After a crash of the mount, adds a change that the old process has saved. The
+/* After a crash of the mount, adds a change that the old process has saved. The
  * change gets the number 0. Its command keeps its position among the
  * delegation's commands, copy->head.part.
  *
@@ -202,8 +189,7 @@ int64_t outbox_since(const struct outbox *outbox);
  * Returns false if memory runs out. */
 RFS_MUST_USE bool outbox_end_write(struct outbox *outbox);
 
-/*
- * Returns the first batch for sending, if it is full or if `all` is set. That
+/* Returns the first batch for sending, if it is full or if `all` is set. That
  * batch then takes no more commands. Returns NULL if there is nothing to send.
  * Also returns NULL while the first command waits for its deposit, which is
  * data that is sent ahead of the batch.
@@ -219,11 +205,9 @@ const struct outbatch *outbox_next(struct outbox *outbox, bool all);
 struct outslice outbox_slice(const struct outbox *outbox,
 			     struct outslice limit);
 
-/*
- * Call it when the first `parts` commands of the first batch are committed.
+/* Call it when the first `parts` commands of the first batch are committed.
  * Removes those commands. Returns the number that identifies the last change in
- * them.
- */
+ * them. */
 uint64_t outbox_sent(struct outbox *outbox, uint32_t parts);
 
 /* Call when the request of a deposit has ended. Marks the deposit as unsent,

@@ -1,18 +1,14 @@
-/*
- * Builds the poll by which a mount learns of recalls: the cluster's requests to
+/* Builds the poll by which a mount learns of recalls: the cluster's requests to
  * give back a delegation or a lease. Also decides how long to pause between
- * polls.
- */
+ * polls. */
 #include "client/mount/core/recall.h"
 
 #include <sys/param.h>
 
 #define RETRY_NS (100 * NS_PER_MS)
-/*
- * The node answers each poll with the same recall until the mount has given the
+/* The node answers each poll with the same recall until the mount has given the
  * recalled object back. To avoid a busy loop, the mount pauses this long after
- * a repeated recall.
- */
+ * a repeated recall. */
 #define REPEATED_NS (10 * NS_PER_MS)
 
 void recall_request(const struct recall *recall,
@@ -47,12 +43,10 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		notice->recalled = reply->locks_lent;
 		recall->index = reply->raft_index;
 	}
-	/*
-	 * Other kinds of recall cause a pause if they are repeated. Recalls of
+	/* Other kinds of recall cause a pause if they are repeated. Recalls of
 	 * a lease do not. They all carry the lease's number, so a repetition
 	 * looks like a new recall. No pause is needed either: the mount polls
-	 * again only after it has given the leased inodes back.
-	 */
+	 * again only after it has given the leased inodes back. */
 	if (recall->kind == RECALL_LEASE)
 		return 0;
 	recall->recalled = notice->recalled ? notice->object : 0;
@@ -79,12 +73,10 @@ void recall_polls_init(struct recall_polls *all)
 		all->kinds[kind].kind = (enum recall_kind)kind;
 }
 
-/*
- * Begins a new poll if the open polls do not ask for all kinds of recall in
+/* Begins a new poll if the open polls do not ask for all kinds of recall in
  * `wanted`. The new poll replaces the open ones, and asks for their kinds too.
  * So each replacement adds a kind. There are four kinds, so at most three
- * replacements follow each other.
- */
+ * replacements follow each other. */
 int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 		      DistributedFs__FileRequest *request)
 {

@@ -31,11 +31,9 @@ enum resend_verdict resend_judge(struct resend_attempt attempt)
 		return RESEND_AGAIN;
 	if (attempt.is_divisible && !concerns_file(attempt.err))
 		return RESEND_DIVIDED;
-	/*
-	 * LIMIT may mean that a command is too large. This command cannot be
+	/* LIMIT may mean that a command is too large. This command cannot be
 	 * divided further, so LIMIT means that the node has too many requests,
-	 * which is temporary.
-	 */
+	 * which is temporary. */
 	return attempt.err == RFS_ERR_LIMIT ? RESEND_AGAIN : RESEND_LOST;
 }
 

@@ -24,12 +24,10 @@ enum resend_verdict {
 
 enum resend_verdict resend_judge(struct resend_attempt attempt);
 
-/*
- * Call after RESEND_LOST. Returns true if the cluster has refused the data;
+/* Call after RESEND_LOST. Returns true if the cluster has refused the data;
  * only calls on that file then fail. Returns false if an outage has caused the
  * loss; a mount with the option -o commit then fails all calls (F50). node_err
- * is the error in the node's last answer, or RFS_ERR_OK.
- */
+ * is the error in the node's last answer, or RFS_ERR_OK. */
 bool resend_is_refusal(enum rfs_err err, enum rfs_err node_err);
 
 /* Returns true if data with this fence may be sent in `session`. A fence is the
@@ -40,15 +38,11 @@ bool resend_allows(uint64_t fence, uint64_t session);
  * and before it uses that session. All three fields are log indexes. */
 struct resend_file {
 	uint64_t version;
-	/*
-	 * The latest log index that the mount knew when it accepted the data
-	 * from the program.
-	 */
+	/* The latest log index that the mount knew when it accepted the data
+	 * from the program. */
 	uint64_t known_index;
-	/*
-	 * The log index of the last command that the mount's previous session
-	 * committed.
-	 */
+	/* The log index of the last command that the mount's previous session
+	 * committed. */
 	uint64_t last_index;
 };
 

@@ -30,18 +30,14 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
  * changes are still unsent. */
 bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs);
 
-/*
- * Returns true if the mount commits asynchronously (-o commit), and has
- * uncommitted delegated changes or cached data of open files.
- */
+/* Returns true if the mount commits asynchronously (-o commit), and has
+ * uncommitted delegated changes or cached data of open files. */
 bool deleg_has_unsent(struct deleg_state *deleg);
 
-/*
- * Call when the mount has stopped after a failure. Gives the mount's last
+/* Call when the mount has stopped after a failure. Gives the mount's last
  * delegation back to the cluster, through the separate connection `other`. That
  * may fail, and is impossible if a crash has lost the delegation's number. The
- * cluster then keeps an unused record for 7 days.
- */
+ * cluster then keeps an unused record for 7 days. */
 void deleg_return_lost(struct deleg_state *deleg, struct raftfs *other);
 
 /* How many changes were lost since the last call. */
@@ -51,12 +47,10 @@ uint64_t deleg_take_lost(struct deleg_state *deleg);
  * being acquired. */
 bool deleg_is_idle(struct deleg_state *deleg);
 
-/*
- * From now on, keeps the unsent delegated changes (the outbox) in shared memory
+/* From now on, keeps the unsent delegated changes (the outbox) in shared memory
  * that survives a crash. After a crash, takes over the changes that the dead
  * process has left there (H14). Returns the number of changes that could not be
- * taken over, and are lost.
- */
+ * taken over, and are lost. */
 uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed);
 
 /* Starts sending the outbox that deleg_attach() has taken over. Call it once
@@ -79,11 +73,9 @@ bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
 		  struct raftfs_attr *attr, enum rfs_err *err);
 void deleg_leave(struct deleg_state *deleg);
 
-/*
- * Like deleg_change(), for a write or a fallocate. If it returns false, the
+/* Like deleg_change(), for a write or a fallocate. If it returns false, the
  * caller has the cluster make the change. Unlike after deleg_change(), the
- * caller must not call deleg_leave() afterwards.
- */
+ * caller must not call deleg_leave() afterwards. */
 bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
 		 const struct command *write, struct deleg_origin origin,
 		 enum rfs_err *err);

@@ -1,8 +1,6 @@
-/*
- * Sends deposits to the node, when core/deleg_core_deposit.h asks for that. A
+/* Sends deposits to the node, when core/deleg_core_deposit.h asks for that. A
  * deposit is the data of a large write under a directory delegation. It is
- * stored as a chunk before the command that refers to it is sent.
- */
+ * stored as a chunk before the command that refers to it is sent. */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_DEPOSIT_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_DEPOSIT_H
 

@@ -41,15 +41,11 @@ struct deleg_state {
 	struct saved_outbox saved;
 	/* The deposits in flight, oldest first. */
 	struct deleg_deposit *deposits;
-	/*
-	 * The host's total time in suspend (clock_slept_ns()) when the mount
-	 * last noticed a suspend. A higher value shows a new suspend.
-	 */
+	/* The host's total time in suspend (clock_slept_ns()) when the mount
+	 * last noticed a suspend. A higher value shows a new suspend. */
 	int64_t slept_ns;
-	/*
-	 * The value of vmclock_marker() when slept_ns was stored. A different
-	 * value shows that the virtual machine has migrated since.
-	 */
+	/* The value of vmclock_marker() when slept_ns was stored. A different
+	 * value shows that the virtual machine has migrated since. */
 	uint64_t vm_marker;
 	uint64_t suspend_count;
 	/* The thread that last made a change while descending into a tree. */
@@ -70,20 +66,16 @@ static inline void deleg_state_lock(struct deleg_state *deleg)
  * held. */
 struct deleg_core_now deleg_state_now(struct deleg_state *deleg);
 
-/*
- * Releases the lock. Before that, it does what the core has asked for in
- * core.effects, such as waking threads. deleg_state_wait() does so too.
- */
+/* Releases the lock. Before that, it does what the core has asked for in
+ * core.effects, such as waking threads. deleg_state_wait() does so too. */
 void deleg_state_unlock(struct deleg_state *deleg);
 
 /* Waits once for DELEG_CORE_WAKE, and may return early. Returns false if
  * until_raw_ns had already come. */
 bool deleg_state_wait(struct deleg_state *deleg, int64_t until_raw_ns);
 
-/*
- * Initializes a call whose request the delegation's core will fill in. The call
- * may overtake delegated changes that are not sent yet.
- */
+/* Initializes a call whose request the delegation's core will fill in. The call
+ * may overtake delegated changes that are not sent yet. */
 void deleg_state_call_init(struct call *call);
 
 #endif

@@ -21,8 +21,7 @@ struct deleg_user {
 	uint8_t *groups;
 };
 
-/*
- * The node may map a user of a remote mount to another user. Returns the
+/* The node may map a user of a remote mount to another user. Returns the
  * command as that other user would send it. The result is either `asked`
  * itself, or room->command.
  *

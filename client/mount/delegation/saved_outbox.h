@@ -13,12 +13,10 @@ struct saved_outbox {
 	struct mountstate_change *copies; /* oldest first */
 };
 
-/*
- * Call it for a newly initialized core. From now on the core saves its unsent
+/* Call it for a newly initialized core. From now on the core saves its unsent
  * changes in shared memory. After a crash, the core first takes over the dead
  * process's delegation and its changes. All those changes are lost if one saved
- * copy is damaged.
- */
+ * copy is damaged. */
 void saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
 			 bool has_crashed);
 

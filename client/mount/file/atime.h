@@ -39,10 +39,8 @@ struct atime_inode {
 
 struct atime {
 	struct raftfs *fs;
-	/*
-	 * The memory that the node shares with the mount. The time of a read is
-	 * taken from there.
-	 */
+	/* The memory that the node shares with the mount. The time of a read is
+	 * taken from there. */
 	struct nodepages *node;
 	struct inodes *inodes;
 	/* Returns true if the file has delegated changes, so that the cluster
@@ -77,12 +75,10 @@ void atime_show(struct atime *atime, struct raftfs_attr *attr);
 /* Sends the remaining access times, and stops. */
 void atime_stop(struct atime *atime);
 
-/*
- * Drops the file's unsent access time. Call it when the mount changes the file
+/* Drops the file's unsent access time. Call it when the mount changes the file
  * under a directory delegation, which makes the earlier read irrelevant. The
  * callback atime.has_changed cannot replace this call, because it reports a
- * change only until the delegation ends.
- */
+ * change only until the delegation ends. */
 void atime_cancel(struct atime *atime, uint64_t ino);
 
 #endif

@@ -42,10 +42,8 @@ struct file {
 	/* The number of threads that use the file without an open
 	 * description. */
 	unsigned int users;
-	/*
-	 * True if changes of the file must go to the cluster, even while its
-	 * directory is delegated to this mount.
-	 */
+	/* True if changes of the file must go to the cluster, even while its
+	 * directory is delegated to this mount. */
 	bool is_bypassed;
 	_Atomic unsigned int readers; /* descriptions that can read */
 	/* Counts the reads that found uncommitted data. */
@@ -76,11 +74,9 @@ struct handle {
 	/* The file's version when this description last read it; used for
 	 * access times. */
 	_Atomic uint64_t read_version;
-	/*
-	 * True once read(2) or lseek(2) has used this open file description.
+	/* True once read(2) or lseek(2) has used this open file description.
 	 * Until then, a FUSE READ request on it may come from a page fault in a
-	 * memory mapping.
-	 */
+	 * memory mapping. */
 	_Atomic bool is_read;
 	bool direct; /* opened with FUSE's direct_io */
 	/* Opened for writing. Only then does close(2) report failed writes. */
@@ -94,28 +90,22 @@ struct files {
 	struct table by_ino;
 	_Atomic unsigned int count;
 	uint64_t handles_made; /* `lock` protects this field and the next. */
-	/*
-	 * Changes of a file with is_bypassed go straight to the cluster, even
+	/* Changes of a file with is_bypassed go straight to the cluster, even
 	 * under a directory delegation. When such a file is removed from
 	 * `by_ino`, the time is recorded here, at the index ino %
-	 * FILES_BYPASS_SLOTS. So several files share a slot.
-	 */
+	 * FILES_BYPASS_SLOTS. So several files share a slot. */
 	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
-	/*
-	 * True if the mount commits asynchronously (-o commit). If data is then
+	/* True if the mount commits asynchronously (-o commit). If data is then
 	 * lost in an outage, all calls on the mount fail, and not only those on
-	 * that file (F50).
-	 */
+	 * that file (F50). */
 	bool stops_mount;
 	struct stops stops;
-	/*
-	 * A program may continue although its data is not committed, for
+	/* A program may continue although its data is not committed, for
 	 * example after a time-out. left_count counts these events.
 	 * left_committed is the value that left_count had before the last
 	 * successful commit of all files. While the two differ, such data may
-	 * still be uncommitted (F33).
-	 */
+	 * still be uncommitted (F33). */
 	_Atomic uint64_t left_count, left_committed;
 	struct flush_queue flushes; /* the queue of the whole mount */
 
@@ -146,19 +136,15 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 void files_close_handle(struct files *files, struct raftfs *fs,
 			uint64_t number);
 
-/*
- * Call it when a new process takes over the mount. It restores the open inodes
+/* Call it when a new process takes over the mount. It restores the open inodes
  * and their unsent data from shared memory. The caller then reopens their file
  * descriptions, and calls files_end_resume(). Returns the number of files that
- * have lost data.
- */
+ * have lost data. */
 unsigned int files_resume(struct files *files, struct raftfs *fs);
 void files_end_resume(struct files *files);
 
-/*
- * The kernel may split one appending write(2) into several requests. Returns
- * true if further requests of such a write may still come for some file.
- */
+/* The kernel may split one appending write(2) into several requests. Returns
+ * true if further requests of such a write may still come for some file. */
 bool files_have_open_record(struct files *files);
 
 /* Call before `bytes` are written to the file. Commits cached data if memory,
@@ -205,19 +191,15 @@ bool files_is_held_up(struct files *files, uint64_t ino);
  * Returns false if that data is still uncommitted. */
 RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
 
-/*
- * Call before a new session is used. For each file with cached data, checks
+/* Call before a new session is used. For each file with cached data, checks
  * whether another client has changed the file meanwhile. If so, that data is
- * not sent in the new session (Q9).
- */
+ * not sent in the new session (Q9). */
 enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
 
-/*
- * Call it when a new session has got back some locks of the previous session.
+/* Call it when a new session has got back some locks of the previous session.
  * It allows the file's cached data to be sent in the new session, unless that
  * data may have been written under a lock that is now lost. is_locked is true
- * if the new session has got back locks on this file.
- */
+ * if the new session has got back locks on this file. */
 void files_move_fence(struct files *files, const struct session_change *change,
 		      uint64_t ino, bool is_locked);
 
@@ -225,10 +207,8 @@ void files_move_fence(struct files *files, const struct session_change *change,
  * raw_ns. */
 bool files_have_older(struct files *files, int64_t raw_ns);
 
-/*
- * Commits the data of all files. An append is left out if the kernel may still
- * send more of its write(2). May return TIMEDOUT.
- */
+/* Commits the data of all files. An append is left out if the kernel may still
+ * send more of its write(2). May return TIMEDOUT. */
 RFS_MUST_USE enum rfs_err files_sync(struct files *files, struct raftfs *fs);
 
 /* If this returns false, all data written to `ino` through this mount has left
@@ -238,22 +218,18 @@ bool files_is_open(struct files *files, uint64_t ino);
 /* From now on, changes of the open file bypass a directory delegation. */
 void files_bypass(struct files *files, uint64_t ino);
 
-/*
- * Returns the last time at which the file may have been changed directly in the
+/* Returns the last time at which the file may have been changed directly in the
  * cluster, bypassing this mount's directory delegation. Returns INT64_MAX if
- * such a change may still be under way.
- */
+ * such a change may still be under way. */
 int64_t files_bypassed_raw_ns(struct files *files, uint64_t ino);
 
 /* Is ino open for reading? */
 bool files_has_reader(struct files *files, uint64_t ino);
 
-/*
- * Before each buffered write(2), the kernel sends a GETXATTR request
+/* Before each buffered write(2), the kernel sends a GETXATTR request
  * (record.h). Call this function for that request. It shows that the thread's
  * previous write(2) has ended. So if `ino` is open, the thread's previous
- * append counts as complete.
- */
+ * append counts as complete. */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
 /* Returns true if `ino` has uncommitted data. */
@@ -262,13 +238,11 @@ bool files_has_dirty(struct files *files, uint64_t ino);
 /* Returns false only if no file has uncommitted data. */
 bool files_may_have_dirty(struct files *files);
 
-/*
- * Counts a read of `ino` if the file has uncommitted data. Returns true from
+/* Counts a read of `ino` if the file has uncommitted data. Returns true from
  * the second such read on. The mount should then request the file's delegation,
  * with which it can serve reads without a commit. One read is not enough,
  * because many programs call fstat(2) once before they close a file; a
- * delegation would only cost them a commit.
- */
+ * delegation would only cost them a commit. */
 bool files_is_read_back(struct files *files, uint64_t ino);
 
 /* These three help file/overlay.h to show uncommitted data to programs. If
@@ -291,11 +265,9 @@ enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
 				    uint64_t ino);
 
-/*
- * These two set and get whether the open file is known to have no name. Whether
+/* These two set and get whether the open file is known to have no name. Whether
  * the file is pinned (files_pin()) does not tell that. A file is pinned only
- * after its removal, and stays pinned if it gets a new name.
- */
+ * after its removal, and stays pinned if it gets a new name. */
 void files_set_nameless(struct files *files, uint64_t ino, bool is_nameless);
 bool files_is_nameless(struct files *files, uint64_t ino);
 

@@ -53,10 +53,8 @@ struct flush_queue {
 		enum flush_kind kind;
 		flush_run *run;
 		void *ctx;
-		/*
-		 * The time at which the thread will wake up anyway. Adding an
-		 * item that is due later need not wake the thread.
-		 */
+		/* The time at which the thread will wake up anyway. Adding an
+		 * item that is due later need not wake the thread. */
 		int64_t awake_raw_ns;
 		struct worker_thread thread;
 	} workers[FLUSH_KINDS];

@@ -9,28 +9,22 @@
 
 #include "client/mount/file/write_cache.h"
 
-/*
- * The mount subtracts this margin from the free space before it decides how
+/* The mount subtracts this margin from the free space before it decides how
  * much data may be cached. The margin is for writes that this and other mounts
- * are accepting at the same moment.
- */
+ * are accepting at the same moment. */
 #define HEADROOM_MARGIN_BYTES (UINT64_C(32) << 20)
 
 /* The node's answer about free space is used for this time. The node is then
  * asked again, because other clients use the space too. */
 #define HEADROOM_VALID_NS INT64_C(100000000)
 
-/*
- * What the mount knows about the free space for one file. It is all zero until
+/* What the mount knows about the free space for one file. It is all zero until
  * the mount has asked the node. No lock is needed: if threads race, the only
- * effect is that the node is asked twice.
- */
+ * effect is that the node is asked twice. */
 struct headroom {
-	/*
-	 * Writes to this file may be cached until
+	/* Writes to this file may be cached until
 	 * write_cache_totals().taken_bytes reaches this value. That counter
-	 * sums all bytes that the mount has ever accepted for writing.
-	 */
+	 * sums all bytes that the mount has ever accepted for writing. */
 	_Atomic uint64_t taken_bytes_max;
 	_Atomic int64_t until_raw_ns;
 	_Atomic uint64_t losses_overcome;

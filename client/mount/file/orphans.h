@@ -36,11 +36,9 @@ RFS_MUST_USE enum rfs_err orphans_start(struct orphans *orphans,
 					struct inodes *inodes,
 					struct raftfs *fs);
 
-/*
- * Asks the cluster again to keep the files that are removed but still open.
+/* Asks the cluster again to keep the files that are removed but still open.
  * Call it if the mount has restarted with a new session, because the earlier
- * requests ended with the old session.
- */
+ * requests ended with the old session. */
 void orphans_pin_again(struct orphans *orphans);
 
 /* Makes sure that the cluster keeps an inode that is being opened. The inode

@@ -33,10 +33,8 @@ void overlay_init(struct overlay *overlay, struct raftfs *fs,
 /* Returns to the cluster those file delegations that an earlier process of the
  * mount had in this session. */
 void overlay_resume(struct overlay *overlay);
-/*
- * Stops the thread `returner`. The mount's file delegations are not given back
- * here, because the end of the session releases them.
- */
+/* Stops the thread `returner`. The mount's file delegations are not given back
+ * here, because the end of the session releases them. */
 void overlay_stop(struct overlay *overlay);
 
 /* Copies the file's uncommitted data into *view, before the caller reads from
@@ -56,11 +54,9 @@ RFS_MUST_USE bool overlay_getattr(struct overlay *overlay, struct raftfs *fs,
 				  uint64_t ino, overlay_get *get, void *ctx,
 				  struct raftfs_attr *attr);
 
-/*
- * Returns true if the file is delegated to this mount. *version then gets the
+/* Returns true if the file is delegated to this mount. *version then gets the
  * file's version at the start of the delegation. Only this mount has changed
- * the file since.
- */
+ * the file since. */
 RFS_MUST_USE bool overlay_is_alone(struct overlay *overlay, uint64_t ino,
 				   uint64_t *version);
 

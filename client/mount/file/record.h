@@ -38,8 +38,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/*
- * How long the mount waits for the next WRITE request of an appending write(2),
+/* How long the mount waits for the next WRITE request of an appending write(2),
  * which the kernel may have split.
  *
  * The kernel splits a call at two kinds of places. One is the end of the first
@@ -50,18 +49,14 @@
  */
 #define RECORD_WAIT_NS	    INT64_C(500000000)
 #define RECORD_WAIT_FULL_NS INT64_C(2000000000)
-/*
- * The longest time for which other programs wait for the end of an appending
+/* The longest time for which other programs wait for the end of an appending
  * write(2), while the mount is serving one of its requests. Only an outage
  * takes that long. The limit is longer than an election, and longer than the
- * wait for a dead host's delegation.
- */
+ * wait for a dead host's delegation. */
 #define RECORD_WAIT_SERVED_NS INT64_C(15000000000)
 
-/*
- * How a WRITE request relates to its write(2). These values are stored as bits
- * in the shared memory that survives a crash (write_batch.h).
- */
+/* How a WRITE request relates to its write(2). These values are stored as bits
+ * in the shared memory that survives a crash (write_batch.h). */
 enum record_kind {
 	RECORD_BUFFERED = 0,
 	RECORD_DIRECT = 1,	/* direct_io, in a write(2) of unknown length */
@@ -81,11 +76,9 @@ struct record_part {
 	enum record_kind kind;
 };
 
-/*
- * The file's latest write(2) with direct_io. This struct describes the whole
+/* The file's latest write(2) with direct_io. This struct describes the whole
  * system call, even if the mount has to send its data as several separate
- * appends.
- */
+ * appends. */
 struct record_call {
 	pid_t thread;	/* 0 if this process has seen no such call */
 	uint64_t bytes; /* the length of the call; 0 after its end */
@@ -138,10 +131,8 @@ void record_serve(struct record *record, bool begins, int64_t now_raw_ns);
 
 void record_announce(struct record *record, pid_t thread);
 
-/*
- * Reports that the thread has sent a request for this file that is not part of
- * a write(2). That proves that the thread's appending write(2) has ended.
- */
+/* Reports that the thread has sent a request for this file that is not part of
+ * a write(2). That proves that the thread's appending write(2) has ended. */
 void record_look(struct record *record, pid_t thread);
 
 void record_end(struct record *record);

@@ -54,19 +54,15 @@ struct stops {
 	struct stops_effects effects;
 	_Atomic bool is_started;
 	struct worker_thread sweeper;
-	/*
-	 * The value of losses.count when the kernel was last told to drop the
+	/* The value of losses.count when the kernel was last told to drop the
 	 * cached pages of files with lost data. Only the thread `sweeper` uses
-	 * this field and the next.
-	 */
+	 * this field and the next. */
 	uint64_t dropped_count;
 	int64_t aged_raw_ns;
 
-	/*
-	 * Protects the fields below. It also protects those fields of each
+	/* Protects the fields below. It also protects those fields of each
 	 * struct mountstate_open that record which data losses the open file
-	 * has seen.
-	 */
+	 * has seen. */
 	pthread_mutex_t lock;
 	struct losses losses;
 	struct stops_lineage lineages[STOPS_LINEAGES];
@@ -93,11 +89,9 @@ static inline bool stops_any(const struct stops *stops)
 	return stops->losses.count != 0;
 }
 
-/*
- * Returns true if the file has lost data, so that calls through one of its open
+/* Returns true if the file has lost data, so that calls through one of its open
  * descriptions may have to fail. The kernel must then not cache the file's
- * attributes, nor keep the pages from before the loss.
- */
+ * attributes, nor keep the pages from before the loss. */
 bool stops_has_loss(struct stops *stops, uint64_t ino);
 
 /* Decides whether an earlier loss of data makes calls through a new description

@@ -1,5 +1,4 @@
-/*
- * Builds a directory tree in memory from the changes that a stopped mount could
+/* Builds a directory tree in memory from the changes that a stopped mount could
  * not send, so that they can be saved as local files. The tree has the changed
  * inodes and the directories above them.
  *
@@ -26,10 +25,8 @@
 #define UNSENT_ACCESS_ACL   "system.posix_acl_access"
 #define UNSENT_DEFAULT_ACL  "system.posix_acl_default"
 
-/*
- * One unsent change of an inode. `name` and `data` point into the mount's
- * shared memory, which keeps the changes across a crash.
- */
+/* One unsent change of an inode. `name` and `data` point into the mount's
+ * shared memory, which keeps the changes across a crash. */
 struct unsent_step {
 	struct unsent_step *prev, *next;
 	enum {
@@ -55,10 +52,8 @@ struct unsent_name {
 struct unsent_inode {
 	struct table_link in_table;
 	uint64_t ino;
-	/*
-	 * The inode's names in directories; NULL for the root, and for a
-	 * removed inode.
-	 */
+	/* The inode's names in directories; NULL for the root, and for a
+	 * removed inode. */
 	struct unsent_name *names;
 	struct unsent_step *steps; /* its unsent changes, oldest first */
 	struct bytes target;	   /* the target of a symbolic link */
@@ -68,11 +63,9 @@ struct unsent_inode {
 	uint32_t set_mask;
 	bool is_new;
 	bool lacks_acl; /* the inode has inherited an ACL that is unknown */
-	/*
-	 * The inode's ACLs before its unsent changes (`steps`), either
+	/* The inode's ACLs before its unsent changes (`steps`), either
 	 * inherited or read from the cluster; empty if there is none. This
-	 * struct owns the data.
-	 */
+	 * struct owns the data. */
 	struct bytes access_acl, default_acl;
 	/* This directory has a new inode or unsent data somewhere below it. */
 	bool has_saved;
@@ -81,53 +74,40 @@ struct unsent_inode {
 	 * has. */
 	bool is_placed;
 	bool has_new_name; /* an unsent link or rename gave it a name */
-	/*
-	 * The inode's names are being searched for in the cluster's
-	 * directories.
-	 */
+	/* The inode's names are being searched for in the cluster's
+	 * directories. */
 	bool is_sought;
-	/*
-	 * The number of this inode's names in the cluster that unsent changes
+	/* The number of this inode's names in the cluster that unsent changes
 	 * remove. Only names that the search in the cluster has found are
-	 * counted.
-	 */
+	 * counted. */
 	uint32_t removed_count;
 	/* Its path before the unsent renames, owned by this struct; NULL if
 	 * unknown. */
 	char *old_path;
 	bool has_data; /* its content has unsent changes */
-	/*
-	 * The file's content in the cluster is still valid up to this length;
+	/* The file's content in the cluster is still valid up to this length;
 	 * unsent truncations cut off the rest. UINT64_MAX if there is no unsent
-	 * truncation.
-	 */
+	 * truncation. */
 	uint64_t kept_bytes;
 	bool is_found; /* in_cluster is valid */
 	struct raftfs_attr in_cluster;
-	/*
-	 * If the inode's ctime in the cluster is later than this cluster time,
-	 * another client may have changed the inode.
-	 */
+	/* If the inode's ctime in the cluster is later than this cluster time,
+	 * another client may have changed the inode. */
 	int64_t contact_ns;
-	/*
-	 * The latest log index that the mount knew when it accepted the file's
+	/* The latest log index that the mount knew when it accepted the file's
 	 * first unsent write; 0 if unknown. A higher version of the file in the
-	 * cluster may come from another client (core/resend.h).
-	 */
+	 * cluster may come from another client (core/resend.h). */
 	uint64_t known_index;
 };
 
 struct unsent_tree {
 	struct raftfs *fs;
 	struct files *files;
-	/*
-	 * No request goes to the cluster after this time (CLOCK_MONOTONIC_RAW).
+	/* No request goes to the cluster after this time (CLOCK_MONOTONIC_RAW).
 	 */
 	int64_t ask_until_raw_ns;
-	/*
-	 * Some information from the cluster is missing, because
-	 * ask_until_raw_ns had passed.
-	 */
+	/* Some information from the cluster is missing, because
+	 * ask_until_raw_ns had passed. */
 	bool has_timed_out;
 	struct table inodes, names;
 	struct unsent_inode *root;
@@ -139,10 +119,8 @@ struct unsent_tree {
 	FILE *record_file;
 };
 
-/*
- * Builds the tree from the mount's unsent changes. All requests to the cluster
- * together may take at most ask_ns.
- */
+/* Builds the tree from the mount's unsent changes. All requests to the cluster
+ * together may take at most ask_ns. */
 void unsent_tree_build(struct unsent_tree *tree, struct raftfs *fs,
 		       struct files *files, int64_t ask_ns);
 void unsent_tree_fini(struct unsent_tree *tree);
@@ -163,11 +141,9 @@ void unsent_tree_quote(FILE *out, const char *text);
  * mount's knowledge. */
 bool unsent_tree_is_untouched(const struct unsent_inode *inode);
 
-/*
- * Reads at most RAFTFS_WINDOW_BYTES of a file from the cluster. Returns false
+/* Reads at most RAFTFS_WINDOW_BYTES of a file from the cluster. Returns false
  * if no node answers in time, or if another client may have changed the file
- * since this mount wrote to it.
- */
+ * since this mount wrote to it. */
 bool unsent_tree_read(struct unsent_tree *tree,
 		      const struct unsent_inode *inode, uint64_t offset,
 		      void *data, size_t bytes);

@@ -4,12 +4,10 @@
 
 #include "client/mount/file/unsent_tree.h"
 
-/*
- * Writes the tree's files into the directory `fd`. That directory is private,
+/* Writes the tree's files into the directory `fd`. That directory is private,
  * and is empty or has the files of an earlier attempt. After an error, the
  * function still writes and syncs all that it can. Returns 0, or the first
- * errno.
- */
+ * errno. */
 int unsent_write(const struct unsent_tree *tree, int fd);
 
 /* Call after unsent_write() has succeeded. Completes partly saved files with

@@ -1,5 +1,4 @@
-/*
- * A batch is one write command that a mount sends to the cluster for a file's
+/* A batch is one write command that a mount sends to the cluster for a file's
  * cached writes. Each of those writes is also a "saved change": a copy in
  * shared memory that survives a crash of the mount.
  *
@@ -14,15 +13,11 @@
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/core/rangeset.h"
 
-/*
- * The kinds of a cached write. These numbers are stored in shared memory that a
- * later release may take over, so they must not change.
- */
+/* The kinds of a cached write. These numbers are stored in shared memory that a
+ * later release may take over, so they must not change. */
 enum saved_write_kind {
-	/*
-	 * A write at an offset. It crosses no file offset that is a multiple of
-	 * RAFTFS_WINDOW_BYTES.
-	 */
+	/* A write at an offset. It crosses no file offset that is a multiple of
+	 * RAFTFS_WINDOW_BYTES. */
 	SAVED_WRITE_AT = 0,
 	SAVED_WRITE_APPEND = 1,
 	SAVED_WRITE_ATTRIBUTES = 2, /* the data is a struct saved_attributes */
@@ -32,17 +27,13 @@ enum saved_write_kind {
 enum saved_write_flag {
 	/* The bits that hold the write's enum record_kind. */
 	SAVED_WRITE_RECORD_KIND = 1 | 4 | 8,
-	/*
-	 * The data comes from mmap(2) and may exceed the free space or a quota,
-	 * so the cluster may refuse it (write_cache_write.lacks_room).
-	 */
+	/* The data comes from mmap(2) and may exceed the free space or a quota,
+	 * so the cluster may refuse it (write_cache_write.lacks_room). */
 	SAVED_WRITE_NO_ROOM = 2,
 };
 
-/*
- * The header of a cached write in the mount's shared memory. A later release
- * may take that memory over, so the layout is fixed.
- */
+/* The header of a cached write in the mount's shared memory. A later release
+ * may take that memory over, so the layout is fixed. */
 struct saved_write {
 	uint64_t offset;
 	int64_t stamp_ns;
@@ -54,21 +45,17 @@ struct saved_write {
 	int32_t thread;
 	uint8_t kind;
 	uint8_t flags;
-	/*
-	 * Two flags for an append, whose write(2) the kernel may split into
+	/* Two flags for an append, whose write(2) the kernel may split into
 	 * several requests (record.h). is_announced: the kernel has announced
 	 * that write(2) beforehand. goes_on: this request continues the
-	 * previous one.
-	 */
+	 * previous one. */
 	uint8_t is_announced;
 	uint8_t goes_on;
 };
 
-/*
- * A cached change of attributes. Only releases up to 0.15 save these, with -o
+/* A cached change of attributes. Only releases up to 0.15 save these, with -o
  * attr_writeback. If this program takes over from such a release after a crash,
- * it sends them to the cluster.
- */
+ * it sends them to the cluster. */
 struct saved_attributes {
 	int64_t atime_ns;
 	int64_t mtime_ns;
@@ -87,10 +74,8 @@ enum write_batch_state {
 	WRITE_BATCH_FETCHING, /* one thread waits for the answer */
 };
 
-/*
- * A program's change of attributes may be sent in the same command as the
- * file's cached data. This struct then receives the file's new attributes.
- */
+/* A program's change of attributes may be sent in the same command as the
+ * file's cached data. This struct then receives the file's new attributes. */
 struct write_batch_result {
 	bool is_set;
 	struct raftfs_attr attr;
@@ -105,10 +90,8 @@ struct write_batch {
 	/* The data of several appends, concatenated. */
 	uint8_t *appended;
 	struct change_write write;
-	/*
-	 * The libraftfs request that carries the batch; NULL if this process
-	 * has not sent it.
-	 */
+	/* The libraftfs request that carries the batch; NULL if this process
+	 * has not sent it. */
 	struct raftfs_pending *pending;
 	struct answer answer; /* the answer to the last attempt */
 
@@ -116,10 +99,8 @@ struct write_batch {
 	struct write_batch *prev, *next;
 	enum write_batch_state state;
 	uint64_t number;
-	/*
-	 * More writes will probably follow, so the node may hold this one back
-	 * and commit them as a group.
-	 */
+	/* More writes will probably follow, so the node may hold this one back
+	 * and commit them as a group. */
 	bool may_be_held;
 	int64_t stamp_ns;
 	int64_t since_raw_ns; /* when its first byte was written */
@@ -128,25 +109,19 @@ struct write_batch {
 	struct write_batch_result *result; /* may be NULL */
 };
 
-/*
- * Makes a batch from the list of cached writes `changes`, which must fit into
+/* Makes a batch from the list of cached writes `changes`, which must fit into
  * one command. `ranges` has their merged data; if it is NULL, this function
- * merges the data itself. The batch takes ownership of both.
- */
+ * merges the data itself. The batch takes ownership of both. */
 struct write_batch *write_batch_new(struct mountstate_change *changes,
 				    const struct rangeset_batch *ranges);
 
-/*
- * Frees the saved copies of the writes in `changes`, once their command is
- * committed or lost.
- */
+/* Frees the saved copies of the writes in `changes`, once their command is
+ * committed or lost. */
 void write_batch_drop(struct mountstate_change *changes,
 		      struct saved_changes_list list);
 
-/*
- * Frees the batch and the saved copies of its writes. The batch must not be in
- * flight.
- */
+/* Frees the batch and the saved copies of its writes. The batch must not be in
+ * flight. */
 void write_batch_free(struct write_batch *batch,
 		      struct saved_changes_list list);
 
@@ -155,11 +130,9 @@ void write_batch_free(struct write_batch *batch,
 struct mountstate_change *write_batch_select(struct mountstate_change **changes,
 					     uint64_t from, uint64_t to);
 
-/*
- * Returns true if the batch must not be sent in `session`. Data that was
+/* Returns true if the batch must not be sent in `session`. Data that was
  * written under a file lock may be sent only in the session that had the lock.
- * So the result is true if the data is bound to another session.
- */
+ * So the result is true if the data is bound to another session. */
 bool write_batch_is_fenced(const struct write_batch *batch, struct raftfs *fs,
 			   uint64_t session);
 
@@ -170,16 +143,12 @@ bool write_batch_conflict(const struct write_batch *a,
 
 bool write_batch_is_divisible(const struct write_batch *batch);
 
-/*
- * Splits the batch: frees it, and returns a list of simpler batches that
- * together have its writes.
- */
+/* Splits the batch: frees it, and returns a list of simpler batches that
+ * together have its writes. */
 struct write_batch *write_batch_divide(struct write_batch *batch);
 
-/*
- * One attempt to send a batch: call write_batch_begin(), then
- * write_batch_await() until it returns true, then write_batch_end().
- */
+/* One attempt to send a batch: call write_batch_begin(), then
+ * write_batch_await() until it returns true, then write_batch_end(). */
 
 /* Sends the batch. This may block until the time limit. After an error, no
  * attempt is under way. */
@@ -196,10 +165,8 @@ RFS_MUST_USE bool write_batch_await(struct write_batch *batch,
  * without an answer is given up. */
 enum rfs_err write_batch_end(struct write_batch *batch, struct raftfs *fs);
 
-/*
- * Clears the record of a failed attempt from the saved writes. Call it before
- * they are sent again.
- */
+/* Clears the record of a failed attempt from the saved writes. Call it before
+ * they are sent again. */
 void write_batch_reset(struct mountstate_change *changes);
 
 #endif

@@ -23,12 +23,10 @@
 
 #include "client/mount/file/write_batch.h"
 
-/*
- * Each file may have WRITE_QUEUE_SHARE commands in flight. It may have more
+/* Each file may have WRITE_QUEUE_SHARE commands in flight. It may have more
  * only while all files together have fewer than WRITE_QUEUE_WIDTH. Several
  * writers keep the cluster busy anyway, and more requests would only reach the
- * node's limits (storage.flight_per_user).
- */
+ * node's limits (storage.flight_per_user). */
 #define WRITE_QUEUE_WIDTH CHANGE_STREAM_WIDTH
 #define WRITE_QUEUE_SHARE 8u
 
@@ -40,11 +38,9 @@ typedef void write_queue_ended(void *ctx, struct write_batch *batch,
 struct write_queue {
 	write_queue_ended *ended;
 	void *ctx;
-	/*
-	 * If true, each command sets the file's times to when the program wrote
+	/* If true, each command sets the file's times to when the program wrote
 	 * the data, and not to when it is committed. Programs may have seen
-	 * those times already.
-	 */
+	 * those times already. */
 	_Atomic bool sends_stamps;
 
 	pthread_mutex_t lock;
@@ -55,18 +51,15 @@ struct write_queue {
 	/* The number of the latest batch for whose end a program has waited. */
 	uint64_t awaited;
 	uint64_t ended_count;
-	/*
-	 * Until this raw time, the commands are assumed to wait for another
+	/* Until this raw time, the commands are assumed to wait for another
 	 * host, which has the exclusive right (delegation) to the file (M11).
 	 */
 	_Atomic int64_t held_up_until_raw_ns;
 	uint64_t held_up_tries;
 };
 
-/*
- * Returns true if the commands wait for another host to give up its delegation
- * of the file. Needs no lock.
- */
+/* Returns true if the commands wait for another host to give up its delegation
+ * of the file. Needs no lock. */
 bool write_queue_is_held_up(const struct write_queue *queue);
 
 /* Returns when a queue that waits for another host's delegation should try
@@ -89,15 +82,12 @@ bool write_queue_send(struct write_queue *queue, struct raftfs *fs);
 enum write_queue_goal {
 	WRITE_QUEUE_SENT,
 	WRITE_QUEUE_ENDED,
-	/*
-	 * Like WRITE_QUEUE_ENDED (committed or lost), but the mount waits for
-	 * its own purposes, and not for a program.
-	 */
+	/* Like WRITE_QUEUE_ENDED (committed or lost), but the mount waits for
+	 * its own purposes, and not for a program. */
 	WRITE_QUEUE_SETTLED,
 };
 
-/*
- * Sends commands and collects answers until all commands that are in the queue
+/* Sends commands and collects answers until all commands that are in the queue
  * now have reached `goal`. Returns TIMEDOUT in three cases:
  * - no command has ended for limit_ns;
  * - the caller has given up (hard.h);

@@ -1,5 +1,4 @@
-/*
- * Raises the inotify(7) events of a change that another client has made.
+/* Raises the inotify(7) events of a change that another client has made.
  *
  * FUSE has no message for that; the kernel raises events only for system calls.
  * So a thread repeats the change as a system call on the mount (an "echo"). The
@@ -27,10 +26,8 @@ struct event_replay {
 	/* The change to replay. NULL tells the thread to end. */
 	const struct raftfs_change *change;
 	bool is_own;
-	/*
-	 * The replaying thread shares the remaining fields with the FUSE
-	 * workers that answer its requests.
-	 */
+	/* The replaying thread shares the remaining fields with the FUSE
+	 * workers that answer its requests. */
 	const struct raftfs_change *_Atomic shown;
 	_Atomic bool recognized;
 };
@@ -41,11 +38,9 @@ RFS_MUST_USE bool event_replay_start(struct event_replay *event_replay,
 				     const char *mountpoint);
 void event_replay_stop(struct event_replay *event_replay);
 
-/*
- * Raises the inotify events of a change, and returns once that has succeeded or
+/* Raises the inotify events of a change, and returns once that has succeeded or
  * failed. The paths in *change begin at the root. is_own says that the change
- * was made through this mount, so the kernel has already raised its events.
- */
+ * was made through this mount, so the kernel has already raised its events. */
 void event_replay_change(struct event_replay *event_replay,
 			 const struct raftfs_change *change, bool is_own);
 

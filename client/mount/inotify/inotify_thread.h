@@ -1,9 +1,7 @@
-/*
- * Implements -o inotify. A thread gets the changes of other clients from the
+/* Implements -o inotify. A thread gets the changes of other clients from the
  * cluster, and raises their inotify events on this host (event_replay.h). The
  * thread has its own connection, so that its long-waiting request does not
- * share one with the requests of programs.
- */
+ * share one with the requests of programs. */
 #ifndef RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
 #define RAFTFS_CLIENT_MOUNT_INOTIFY_INOTIFY_THREAD_H
 
@@ -15,12 +13,10 @@ struct inotify_thread {
 	struct raftfs_watch *watch;
 	struct mount *mount;
 	pthread_t thread;
-	/*
-	 * Held while a change is repeated as a system call on the mount, to
+	/* Held while a change is repeated as a system call on the mount, to
 	 * raise its events. An upgrade of the mount holds it too. Otherwise the
 	 * upgrade's execve(2) would wait for that system call, which waits for
-	 * the paused mount.
-	 */
+	 * the paused mount. */
 	pthread_mutex_t echoing;
 	bool started;
 	_Atomic bool stopping;
@@ -38,10 +34,8 @@ void inotify_thread_close(struct inotify_thread *notify);
 void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
 			  const char *mountpoint);
 
-/*
- * Stops the thread. Call it after the unmount, because the thread may wait in a
- * system call on the mount, and the unmount ends that call.
- */
+/* Stops the thread. Call it after the unmount, because the thread may wait in a
+ * system call on the mount, and the unmount ends that call. */
 void inotify_thread_stop(struct inotify_thread *notify);
 
 #endif

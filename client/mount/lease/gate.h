@@ -1,5 +1,4 @@
-/*
- * With -o lease, delays the GETATTR of a directory until the kernel has dropped
+/* With -o lease, delays the GETATTR of a directory until the kernel has dropped
  * its outdated names in that directory. This wait is the "gate" (rules K10 and
  * K11, MOUNT.md).
  *
@@ -17,35 +16,27 @@
 
 #include "client/mount/lease/lend.h"
 
-/*
- * Answers a GETATTR that has waited for the kernel to drop outdated names. If
- * `attr` is NULL, the mount is ending, and the request must fail.
- */
+/* Answers a GETATTR that has waited for the kernel to drop outdated names. If
+ * `attr` is NULL, the mount is ending, and the request must fail. */
 typedef void gate_answer(void *request, const struct raftfs_attr *attr);
 
 void gate_init(struct leases *leases);
 /* Fails the waiting requests. Call it after leases_stop(). */
 void gate_stop(struct leases *leases);
-/*
- * Call this after the unmount. A thread may be blocked while it asks the kernel
- * to drop a cached name, and only the unmount ends that wait.
- */
+/* Call this after the unmount. A thread may be blocked while it asks the kernel
+ * to drop a cached name, and only the unmount ends that wait. */
 void gate_fini(struct leases *leases);
 
-/*
- * Returns true if a directory's GETATTR from thread `caller` may be answered
+/* Returns true if a directory's GETATTR from thread `caller` may be answered
  * now. Otherwise the request waits until the kernel has dropped the directory's
  * outdated names, and is then passed to answer(). That later reply must not let
- * the kernel cache the attributes.
- */
+ * the kernel cache the attributes. */
 RFS_MUST_USE bool gate_pass(const struct lend *lend,
 			    const struct raftfs_attr *attr, pid_t caller,
 			    gate_answer *answer, void *request);
 
-/*
- * Wakes the GETATTR requests that wait for a change through this mount. Call it
- * with leases->lock held when such a change has ended.
- */
+/* Wakes the GETATTR requests that wait for a change through this mount. Call it
+ * with leases->lock held when such a change has ended. */
 void gate_wake(struct leases *leases);
 
 #endif

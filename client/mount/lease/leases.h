@@ -37,12 +37,10 @@ struct leases_deps {
 	struct cache *cache;
 	struct deleg_state *deleg;
 	struct fuse_session *session;
-	/*
-	 * True if the kernel checks permissions (default_permissions). It then
+	/* True if the kernel checks permissions (default_permissions). It then
 	 * sends a GETATTR for each directory on a path. The mount uses that
 	 * request to make the kernel drop outdated names. So the kernel may
-	 * cache names only if this is true.
-	 */
+	 * cache names only if this is true. */
 	bool has_gate;
 };
 
@@ -60,32 +58,24 @@ struct leases {
 	struct lent_names names;
 	int64_t due_ns; /* `thread` wakes by itself at this time */
 	bool is_stepping;
-	/*
-	 * True if deps.listener has reported that the cluster wants the lease
+	/* True if deps.listener has reported that the cluster wants the lease
 	 * back. `thread` clears it after checking the lease, and then wakes the
-	 * listener to poll again.
-	 */
+	 * listener to poll again. */
 	bool has_heard;
 	unsigned int pauses;
-	/*
-	 * The host's total time in suspend (clock_slept_ns()). All attributes
+	/* The host's total time in suspend (clock_slept_ns()). All attributes
 	 * that the kernel caches now were given to it after this value was
 	 * read. If the present value is higher, the host was suspended since
-	 * then.
-	 */
+	 * then. */
 	int64_t slept_ns;
-	/*
-	 * vmclock_marker(), read together with slept_ns. Another value shows
-	 * that the virtual machine has migrated.
-	 */
+	/* vmclock_marker(), read together with slept_ns. Another value shows
+	 * that the virtual machine has migrated. */
 	uint64_t vm_marker;
 	bool is_stopping;
 	bool has_warned;
 	uint64_t dropping_ino; /* The inode whose pages `thread` is dropping. */
-	/*
-	 * True if the kernel has read pages of dropping_ino while its pages
-	 * were being dropped. The drop must then be repeated.
-	 */
+	/* True if the kernel has read pages of dropping_ino while its pages
+	 * were being dropped. The drop must then be repeated. */
 	bool is_refilled;
 	struct gate_waiter *waiters;
 	struct pool *rounds;
@@ -96,59 +86,43 @@ RFS_MUST_USE bool leases_init(struct leases *leases,
 			      const struct leases_deps *deps);
 /* Call after the FUSE workers have ended, but before the unmount. */
 void leases_stop(struct leases *leases);
-/*
- * Gives the lease back to the cluster, and frees everything. Call it after the
- * unmount.
- */
+/* Gives the lease back to the cluster, and frees everything. Call it after the
+ * unmount. */
 void leases_fini(struct leases *leases);
 
-/*
- * Makes the kernel drop all cached attributes, and lets it cache nothing until
+/* Makes the kernel drop all cached attributes, and lets it cache nothing until
  * leases_resume(). This is for a suspend, during which the kernel's cache
- * timeouts stand still (K13). Calls nest.
- */
+ * timeouts stand still (K13). Calls nest. */
 void leases_pause(struct leases *leases);
 void leases_resume(struct leases *leases);
 
-/*
- * Makes the kernel drop all cached attributes if the host was suspended since
- * the last call. Returns true if the kernel may have had any.
- */
+/* Makes the kernel drop all cached attributes if the host was suspended since
+ * the last call. Returns true if the kernel may have had any. */
 bool leases_drop_if_slept(struct leases *leases);
 
 /* Ends the lease and takes a new one. Call it when changes that programs have
  * seen are lost. */
 void leases_reset(struct leases *leases);
 
-/*
- * Waits briefly until the mount has the file's lease. Call it before a READ for
+/* Waits briefly until the mount has the file's lease. Call it before a READ for
  * mmap(2): with the lease, the mapped pages are dropped before another client
- * changes the file.
- */
+ * changes the file. */
 void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino);
 
-/*
- * The next three functions need leases->lock. This one marks an inode from a
+/* The next three functions need leases->lock. This one marks an inode from a
  * directory listing, so that its lease will be requested. Returns false if the
- * inode is leased already, or not worth requesting.
- */
+ * inode is leased already, or not worth requesting. */
 bool leases_want(struct leases *leases, uint64_t ino);
-/*
- * Marks this directory and its ancestors, so that their leases will be
- * requested (lessee_want_passed()).
- */
+/* Marks this directory and its ancestors, so that their leases will be
+ * requested (lessee_want_passed()). */
 void leases_want_path(struct leases *leases, uint64_t dir);
-/*
- * Requests the leases of all marked inodes at once, and waits up to limit_ns
- * for them. Releases leases->lock while it waits.
- */
+/* Requests the leases of all marked inodes at once, and waits up to limit_ns
+ * for them. Releases leases->lock while it waits. */
 void leases_await_wanted(struct leases *leases, int64_t limit_ns);
 
 struct leases_counts {
-	/*
-	 * The number of blocks that contain a leased inode. A block is a range
-	 * of 1,024 inode numbers.
-	 */
+	/* The number of blocks that contain a leased inode. A block is a range
+	 * of 1,024 inode numbers. */
 	size_t blocks;
 	size_t names; /* names that the kernel may still cache */
 };
@@ -167,18 +141,14 @@ static inline void leases_lock(struct leases *leases)
 	pthread_mutex_lock(&leases->lock);
 }
 
-/*
- * Releases leases->lock, and wakes leases->thread if work has become due for
- * it.
- */
+/* Releases leases->lock, and wakes leases->thread if work has become due for
+ * it. */
 void leases_unlock(struct leases *leases);
 
-/*
- * Makes the kernel drop its cached attributes of the inodes in `run`, a range
+/* Makes the kernel drop its cached attributes of the inodes in `run`, a range
  * of inode numbers (K5). Call it with leases->lock held; it releases that lock
  * meanwhile. The caller must ensure that no new reply lets the kernel cache
- * these inodes.
- */
+ * these inodes. */
 void leases_take_back(struct leases *leases, struct hold_run run);
 
 #endif

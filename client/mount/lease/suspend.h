@@ -1,5 +1,4 @@
-/*
- * Keeps a suspend of the host from extending the time for which the kernel
+/* Keeps a suspend of the host from extending the time for which the kernel
  * caches attributes (rule K13, MOUNT.md). The kernel's timeouts stand still
  * during a suspend, but the cluster ends the mount's lease meanwhile.
  *
@@ -23,23 +22,18 @@ struct suspend {
 	/* Protects the fields below. Take it before leases->lock. */
 	pthread_mutex_t lock;
 	int64_t stamp_ns; /* the stamp_ns of the latest suspend_order() */
-	/*
-	 * Raw time at which the kernel may cache attributes again; 0 if caching
-	 * is not paused.
-	 */
+	/* Raw time at which the kernel may cache attributes again; 0 if caching
+	 * is not paused. */
 	int64_t until_raw_ns;
 };
 
-/*
- * Starts the thread that watches for suspends. Call it after the fork into the
+/* Starts the thread that watches for suspends. Call it after the fork into the
  * background, and before the first request. A failure is logged, and the kernel
- * may then cache nothing.
- */
+ * may then cache nothing. */
 void suspend_start(struct suspend *suspend, struct leases *leases);
 void suspend_stop(struct suspend *suspend);
 
-/*
- * Forbids the kernel to cache attributes for pause_ns, not counting time in
+/* Forbids the kernel to cache attributes for pause_ns, not counting time in
  * suspend; 0 ends that pause. Returns when the kernel has dropped all
  * attributes.
  *

@@ -1,5 +1,4 @@
-/*
- * Serves flock(2) and fcntl(2) locks on the mount. The locks are valid in the
+/* Serves flock(2) and fcntl(2) locks on the mount. The locks are valid in the
  * whole cluster.
  *
  * The lock requests of a file are served in order, by one thread at a time
@@ -29,20 +28,16 @@
  * It waits for WRITE requests, so no FUSE worker may call it. */
 struct locks_writer {
 	void (*write)(void *ctx, uint64_t ino);
-	/*
-	 * Returns true if write() must be called before any lock is released,
+	/* Returns true if write() must be called before any lock is released,
 	 * because the mount has unsent changes (F51). Called without
-	 * locks.lock.
-	 */
+	 * locks.lock. */
 	bool (*has_unsent)(void *ctx);
 	void *ctx;
 };
 
-/*
- * Callbacks that track the processes that have exclusive locks, so that their
+/* Callbacks that track the processes that have exclusive locks, so that their
  * writes can be refused once a lock is lost (core/holders.h). They are called
- * under locks.lock.
- */
+ * under locks.lock. */
 struct locks_holders {
 	struct holder *(*add)(void *ctx, const struct lock *lock,
 			      uint64_t handle, uint64_t session);
@@ -66,15 +61,11 @@ struct locks {
 	pthread_mutex_t lock;
 	struct table entries; /* the lock state of each file, by inode number */
 	_Atomic size_t count; /* the number of files in `entries` */
-	/*
-	 * Signalled when `entries` gets its first file, when a new session
-	 * begins, and by locks_stop().
-	 */
+	/* Signalled when `entries` gets its first file, when a new session
+	 * begins, and by locks_stop(). */
 	pthread_cond_t changed;
-	/*
-	 * Signalled when a file is closed, when the cluster asks for a file's
-	 * lock delegation back, or when a file's thread ends.
-	 */
+	/* Signalled when a file is closed, when the cluster asks for a file's
+	 * lock delegation back, or when a file's thread ends. */
 	pthread_cond_t served;
 	unsigned int threads; /* the number of threads that serve a file */
 	bool started;
@@ -91,20 +82,16 @@ void locks_init(struct locks *locks, struct raftfs *fs,
 /* Ends the threads; requests that still wait are interrupted. */
 void locks_stop(struct locks *locks);
 
-/*
- * Freezes the locks before the mount is handed over to a new program. If it
+/* Freezes the locks before the mount is handed over to a new program. If it
  * returns true, no lock changes until locks_thaw(). The copy of the locks in
  * shared memory is then complete, and the only unanswered requests are those
- * that wait for a lock.
- */
+ * that wait for a lock. */
 RFS_MUST_USE bool locks_freeze(struct locks *locks);
 void locks_thaw(struct locks *locks);
 
-/*
- * Loads the locks that the mount's previous process has left in shared memory.
+/* Loads the locks that the mount's previous process has left in shared memory.
  * Call it before the first request. Locks of another session than the one in
- * use are lost. Returns the number of files on which programs have locks.
- */
+ * use are lost. Returns the number of files on which programs have locks. */
 unsigned int locks_resume(struct locks *locks, bool has_crashed);
 
 /* locks_reclaim_file() asks the cluster to give a file's locks to a new
@@ -114,10 +101,8 @@ enum locks_outcome {
 	LOCKS_NONE, /* the previous session had no lock on the file */
 	LOCKS_KEPT,
 	LOCKS_LOST,
-	/*
-	 * No program had a lock on the file. But mapped pages that were changed
-	 * under an earlier lock were still unsent, and are lost.
-	 */
+	/* No program had a lock on the file. But mapped pages that were changed
+	 * under an earlier lock were still unsent, and are lost. */
 	LOCKS_PAGES_LOST,
 };
 RFS_MUST_USE enum rfs_err
@@ -130,10 +115,8 @@ locks_reclaim_file(struct locks *locks, struct raftfs *fs,
 void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
 		  enum locks_outcome outcome);
 
-/*
- * Call when the mount has stopped after a loss of changes. Programs that wait
- * for a lock then get EIO soon.
- */
+/* Call when the mount has stopped after a loss of changes. Programs that wait
+ * for a lock then get EIO soon. */
 void locks_fail_waits(struct locks *locks);
 
 /* Returns the session of the locks that this mount's programs have on the file;
@@ -146,10 +129,8 @@ uint64_t locks_session(struct locks *locks, uint64_t ino);
 RFS_MUST_USE enum rfs_err locks_confirm(struct locks *locks, struct raftfs *fs,
 					uint64_t ino);
 
-/*
- * Returns true if the mount knows that a lock of this file is lost. It never
- * waits.
- */
+/* Returns true if the mount knows that a lock of this file is lost. It never
+ * waits. */
 bool locks_have_ended(struct locks *locks, uint64_t ino);
 
 /* Call when a program closes a descriptor. That releases the process's
@@ -162,17 +143,13 @@ void locks_close(struct locks *locks, uint64_t ino,
  * The caller frees *inos. */
 size_t locks_list(struct locks *locks, uint64_t **inos);
 
-/*
- * Fills note->claims with the locks of the file note->ino and their processes.
- * Returns false if the file's locks are changing just now.
- */
+/* Fills note->claims with the locks of the file note->ino and their processes.
+ * Returns false if the file's locks are changing just now. */
 RFS_MUST_USE bool locks_claims(struct locks *locks, struct file_note *note);
 
-/*
- * Call before a description of the file's lock holders (a note) is sent to the
+/* Call before a description of the file's lock holders (a note) is sent to the
  * cluster; `sum` is its checksum. Returns false if the file's previous note had
- * the same checksum.
- */
+ * the same checksum. */
 bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum);
 
 /* Serves a FUSE lock request, which is answered now or later. Only the fields

@@ -1,5 +1,4 @@
-/*
- * Keeps a copy of one file's locks in shared memory that survives a crash of
+/* Keeps a copy of one file's locks in shared memory that survives a crash of
  * the mount (rule P4, MOUNT.md).
  *
  * Each change writes all locks anew, marked with a new generation number. Then
@@ -19,15 +18,11 @@ struct saved_locks {
 };
 
 struct saved_owner {
-	/*
-	 * The handle of the open file. Closing that file releases the owner's
-	 * locks.
-	 */
+	/* The handle of the open file. Closing that file releases the owner's
+	 * locks. */
 	uint64_t handle;
-	/*
-	 * `uid` is the user who took the lock. since_sec says when, on this
-	 * host's clock; 0 if unknown.
-	 */
+	/* `uid` is the user who took the lock. since_sec says when, on this
+	 * host's clock; 0 if unknown. */
 	uint32_t uid;
 	uint32_t since_sec;
 };
@@ -47,11 +42,9 @@ void saved_locks_read(const struct saved_locks *saved, struct locktable *table);
 /* Records that the new `session` has got the locks back. */
 void saved_locks_move(struct saved_locks *saved, uint64_t session);
 
-/*
- * After a restart of the mount, adds a lock record of the previous process to
+/* After a restart of the mount, adds a lock record of the previous process to
  * `saved`; saved->file must be set. If the record is valid, sets *lock to its
- * lock and returns true. Otherwise frees the record and returns false.
- */
+ * lock and returns true. Otherwise frees the record and returns false. */
 bool saved_locks_adopt(struct saved_locks *saved,
 		       struct mountstate_lock *record, struct lock *lock);
 

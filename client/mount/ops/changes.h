@@ -1,5 +1,4 @@
-/*
- * Takes each change of the file system from its FUSE request to its reply
+/* Takes each change of the file system from its FUSE request to its reply
  * (MOUNT.md).
  *
  * A FUSE operation describes its change once, as a struct command, and calls
@@ -15,23 +14,17 @@
 #include "client/lib/change.h"
 #include "client/mount/mount.h"
 
-/*
- * Says whether the mount may make a kind of change locally, while it has the
- * exclusive right (delegation) to the directory.
- */
+/* Says whether the mount may make a kind of change locally, while it has the
+ * exclusive right (delegation) to the directory. */
 enum change_route {
 	CHANGE_NAMES, /* made under the delegation if possible */
-	/*
-	 * a change of plain or extended attributes; made under the delegation
-	 * if possible
-	 */
+	/* a change of plain or extended attributes; made under the delegation
+	 * if possible */
 	CHANGE_ATTRIBUTES,
 	CHANGE_WRITE, /* made under the delegation if it is small */
-	/*
-	 * The mount never makes this change locally, but always sends it to the
+	/* The mount never makes this change locally, but always sends it to the
 	 * node. It also removes the inode from its local copy of the delegated
-	 * directories.
-	 */
+	 * directories. */
 	CHANGE_NODE_ONLY,
 };
 
@@ -48,21 +41,17 @@ enum change_reply {
 
 struct change;
 
-/*
- * The steps that differ between the kinds of change, such as mkdir or write.
- * None of them replies to the FUSE request.
- */
+/* The steps that differ between the kinds of change, such as mkdir or write.
+ * None of them replies to the FUSE request. */
 struct change_kind {
 	const char *name; /* for the log */
 	enum change_route route;
 	enum change_reply reply;
 	/* Optional. Runs first; an error ends the change. */
 	enum rfs_err (*prepare)(struct change *change);
-	/*
-	 * Sends the change to the node, if the mount has not made it locally
+	/* Sends the change to the node, if the mount has not made it locally
 	 * under a delegation. The handle `fs` records the call's progress and
-	 * its answer.
-	 */
+	 * its answer. */
 	enum rfs_err (*at_node)(struct change *change, struct raftfs *fs);
 	/* Optional. Runs after every outcome, and returns the result that the
 	 * program gets. */
@@ -82,15 +71,11 @@ struct change {
 	struct mount *mount;
 	struct raftfs *fs; /* makes calls on behalf of the caller */
 	struct raftfs_who who;
-	/*
-	 * The open file (open file description) through which the change is
-	 * made.
-	 */
+	/* The open file (open file description) through which the change is
+	 * made. */
 	struct mountstate_open *open;
-	/*
-	 * If the change is made through an open file: the calling process, or 0
-	 * if it is unknown.
-	 */
+	/* If the change is made through an open file: the calling process, or 0
+	 * if it is unknown. */
 	pid_t process;
 	/* The session of the locks that the change relies on; 0 if it relies on
 	 * none. */
@@ -101,10 +86,8 @@ struct change {
 	/* A directory that the change removes or replaces; 0 if there is
 	 * none. */
 	uint64_t removed_dir;
-	/*
-	 * Where the change's progress is recorded, so that the mount's next
-	 * process can continue after a crash. May be NULL.
-	 */
+	/* Where the change's progress is recorded, so that the mount's next
+	 * process can continue after a crash. May be NULL. */
 	struct saved_call *saved;
 
 	/* Results of the steps. */
@@ -118,35 +101,27 @@ struct change {
 	struct raftfs_attr attr;
 	double attr_timeout_s;
 	uint64_t bytes;
-	/*
-	 * The change is the last part of a write with direct_io, so the reply
-	 * waits until the kernel has dropped outdated pages.
-	 */
+	/* The change is the last part of a write with direct_io, so the reply
+	 * waits until the kernel has dropped outdated pages. */
 	bool ends_direct_write;
 };
 
 /* Make the change and reply to the request. Blocks while the node works. */
 void changes_serve(fuse_req_t req, struct change *change);
 
-/*
- * Two helpers for a change_kind.finish function. The first tries the command
+/* Two helpers for a change_kind.finish function. The first tries the command
  * once more. The second makes a further change, which must not create an inode.
- * Neither replies.
- */
+ * Neither replies. */
 RFS_MUST_USE enum rfs_err changes_repeat(struct change *change);
 RFS_MUST_USE enum rfs_err changes_run_within(const struct change *outer,
 					     struct change *change);
 
-/*
- * Sets change->fence to the session of the file locks that the change relies
- * on. Returns IO or STALE if one of those locks is lost.
- */
+/* Sets change->fence to the session of the file locks that the change relies
+ * on. Returns IO or STALE if one of those locks is lost. */
 RFS_MUST_USE enum rfs_err changes_find_fence(struct change *change);
 
-/*
- * If written data was lost, so that calls through the change's open file must
- * fail, returns the error for that (F11). Otherwise returns `err`.
- */
+/* If written data was lost, so that calls through the change's open file must
+ * fail, returns the error for that (F11). Otherwise returns `err`. */
 RFS_MUST_USE enum rfs_err changes_unless_stopped(const struct change *change,
 						 enum rfs_err err);
 

@@ -1,5 +1,4 @@
-/*
- * Handles LOOKUP replies that conflict with the kernel's cache of names (its
+/* Handles LOOKUP replies that conflict with the kernel's cache of names (its
  * dentries). The main case is a directory that another host has moved, and that
  * this kernel still has below its old parent. MOUNT.md, "Names in the kernel",
  * describes the kernel's side.
@@ -22,10 +21,8 @@
 
 #include "client/mount/mount.h"
 
-/*
- * Returns the inode number for a FUSE node id. The two differ only for a proxy,
- * a temporary second node id of a moved directory.
- */
+/* Returns the inode number for a FUSE node id. The two differ only for a proxy,
+ * a temporary second node id of a moved directory. */
 uint64_t dentries_ino(fuse_ino_t node_id);
 
 /* Looks a name up, and sends no reply. */
@@ -33,18 +30,15 @@ RFS_MUST_USE enum rfs_err dentries_find(struct mount *mount, struct raftfs *fs,
 					uint64_t parent, const char *name,
 					struct raftfs_attr *attr);
 
-/*
- * Call it before the reply to a lookup that found *attr. It may wait up to four
+/* Call it before the reply to a lookup that found *attr. It may wait up to four
  * seconds for locks that the kernel needs to move a directory. Returns true if
  * it has answered the lookup itself, with a temporary second node id (a proxy).
  */
 bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 		      const struct raftfs_attr *attr);
 
-/*
- * Returns true if `parent` is a proxy, a temporary second node id of a moved
- * directory. The lookup has then been answered.
- */
+/* Returns true if `parent` is a proxy, a temporary second node id of a moved
+ * directory. The lookup has then been answered. */
 bool dentries_leave_proxy(fuse_req_t req, fuse_ino_t parent);
 
 /* Records the name that a reply gives to an inode. inodes_count() must have
@@ -56,12 +50,10 @@ void dentries_note_name(struct mount *mount, uint64_t ino, const char *name);
 void dentries_note_move(struct mount *mount, uint64_t ino, uint64_t parent,
 			const char *name);
 
-/*
- * Answers a lookup that the node has refused because the caller lacks
+/* Answers a lookup that the node has refused because the caller lacks
  * permission. Older kernels drop a cached name after EACCES, although other
  * users may still use it. If that could happen, the answer is ENOMEM instead,
- * after which the kernel keeps the name.
- */
+ * after which the kernel keeps the name. */
 void dentries_refuse(fuse_req_t req, uint64_t parent);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * With -o lease, gets the lease of listed inodes before a program looks at them
+/* With -o lease, gets the lease of listed inodes before a program looks at them
  * (rule K2). The lease lets the kernel cache their attributes. Without it, each
  * stat(2) after a listing causes several FUSE requests, and on a remote mount
  * each of those goes to the node.

@@ -1,5 +1,4 @@
-/*
- * Supports file handles, for NFS servers and open_by_handle_at(2).
+/* Supports file handles, for NFS servers and open_by_handle_at(2).
  *
  * The kernel's handle is the inode number, which is the same on all nodes and
  * is never given to another file. To load an inode by number, the kernel looks

@@ -1,5 +1,4 @@
-/*
- * Handles requests that must wait because another host has the exclusive right
+/* Handles requests that must wait because another host has the exclusive right
  * (delegation) to a directory (M11, MOUNT.md).
  *
  * Inside the mount, such a request fails as if it had timed out. It is then set
@@ -19,21 +18,17 @@
 
 #include "client/mount/mount.h"
 
-/*
- * Call it for each change of names or attributes, before the reply. Returns
+/* Call it for each change of names or attributes, before the reply. Returns
  * true if the change must wait for another host, and was answered with ESTALE
- * so that the kernel restarts the system call.
- */
+ * so that the kernel restarts the system call. */
 bool holder_waits_restart(fuse_req_t req, const struct command *command,
 			  bool changes_names, enum rfs_err err);
 
-/*
- * A change that must wait for another host's delegation gets ESTALE, so the
+/* A change that must wait for another host's delegation gets ESTALE, so the
  * kernel restarts its system call. This function makes the restarted call wait
  * during its path lookup, where the kernel holds no lock. Call it at the start
  * of each GETATTR that names no open file. Returns true if it has set the
- * request aside, or has answered it.
- */
+ * request aside, or has answered it. */
 bool holder_waits_stop_walk(fuse_req_t req);
 
 #endif

@@ -1,9 +1,7 @@
-/*
- * Repeats the kernel's checks of open(2), for a CREATE request that finds an
+/* Repeats the kernel's checks of open(2), for a CREATE request that finds an
  * existing file. The kernel assumes that the file is new, and so checks no
  * permissions. Its other checks would come too late, after O_TRUNC has emptied
- * the file.
- */
+ * the file. */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_MAY_OPEN_H
 #define RAFTFS_CLIENT_MOUNT_OPS_MAY_OPEN_H
 

@@ -11,11 +11,9 @@
 #include "client/mount/delegation/deleg.h"
 #include "client/mount/lock/locks.h"
 
-/*
- * Gets the mount's locks back for a new session, before that session is used
+/* Gets the mount's locks back for a new session, before that session is used
  * (session_guard.before_session). Returns NOT_OWNER if the mount has stopped.
- * After any other error, a later session can succeed.
- */
+ * After any other error, a later session can succeed. */
 RFS_MUST_USE enum rfs_err next_session_prepare(struct locks *locks,
 					       struct deleg_state *deleg,
 					       struct raftfs *fs,

@@ -1,5 +1,4 @@
-/*
- * Implements raftfs-mount --guard, which raftfs-retry@.service uses. It makes
+/* Implements raftfs-mount --guard, which raftfs-retry@.service uses. It makes
  * the directory under a mount immutable, so that not even root creates files
  * there while nothing is mounted.
  *

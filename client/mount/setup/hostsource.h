@@ -1,5 +1,4 @@
-/*
- * Parses the source of a mount in the form that NFS uses:
+/* Parses the source of a mount in the form that NFS uses:
  * "HOST[:PORT],...:/DIR".
  *
  * A configuration file says who this host is and which keys the nodes have. A

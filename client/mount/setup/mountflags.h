@@ -18,22 +18,16 @@
  * Returns false if it is not one of mount(8)'s generic options. */
 bool mountflags_take(unsigned long *flags, const char *option);
 
-/*
- * Returns true if the option sets or clears a flag of the mount; false for
- * "remount".
- */
+/* Returns true if the option sets or clears a flag of the mount; false for
+ * "remount". */
 bool mountflags_is_flag(const char *option);
 
-/*
- * Returns the flags that a remount with `wanted` would change on a mount that
- * has the flags `shown`.
- */
+/* Returns the flags that a remount with `wanted` would change on a mount that
+ * has the flags `shown`. */
 unsigned long mountflags_changed(unsigned long shown, unsigned long wanted);
 
-/*
- * Returns the mount(2) flags for a mount's list of options in
- * /proc/self/mountinfo.
- */
+/* Returns the mount(2) flags for a mount's list of options in
+ * /proc/self/mountinfo. */
 unsigned long mountflags_shown(const char *options);
 
 /* Writes the flags as an argument for libfuse, such as "-oro,nosuid". */

@@ -1,8 +1,6 @@
-/*
- * Checks and prepares the mount point of a new mount. raftfs is never mounted
+/* Checks and prepares the mount point of a new mount. raftfs is never mounted
  * on top of raftfs, because the hidden mount would keep its locks and unsent
- * changes after the user's unmount.
- */
+ * changes after the user's unmount. */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_MOUNTPOINT_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_MOUNTPOINT_H
 
@@ -19,8 +17,7 @@ struct mountpoint_old {
  * reason of a failure. */
 RFS_MUST_USE int mountpoint_find(struct options *options);
 
-/*
- * Returns false, and prints why, if raftfs is already mounted at the mount
+/* Returns false, and prints why, if raftfs is already mounted at the mount
  * point. The program must then exit with *status, which is a success if that
  * mount is the wanted one and works. `fs` is the new mount's connection.
  *
@@ -32,12 +29,10 @@ RFS_MUST_USE bool mountpoint_is_free(const struct options *options,
 				     struct raftfs *fs,
 				     struct mountpoint_old *old, int *status);
 
-/*
- * Call just before mount(2). Removes the old mount, and repeats
+/* Call just before mount(2). Removes the old mount, and repeats
  * mountpoint_is_free(), because another command may have mounted meanwhile.
  * Other mount commands wait until the caller closes *lock_fd. The caller must
- * close it also after false, unless it is -1.
- */
+ * close it also after false, unless it is -1. */
 RFS_MUST_USE bool mountpoint_take(const struct options *options,
 				  struct raftfs *fs, struct mountpoint_old *old,
 				  int *lock_fd, int *status);

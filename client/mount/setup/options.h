@@ -15,10 +15,8 @@
 struct options {
 	/* The argument for raftfs_open(); valid after read_source(). */
 	char *where;
-	/*
-	 * The mount's source as the user typed it, if it has the form
-	 * HOSTS:/DIR; otherwise NULL.
-	 */
+	/* The mount's source as the user typed it, if it has the form
+	 * HOSTS:/DIR; otherwise NULL. */
 	char *typed;
 	/* The configuration file for a source of the form HOSTS:/DIR. */
 	char *config;
@@ -71,10 +69,8 @@ void options_free(struct options *options);
  * later. A running mount is not checked, so that it can still be upgraded. */
 RFS_MUST_USE bool options_suit_new_mount(const struct options *options);
 
-/*
- * Writes the text that /proc/mounts shows as the mount's source. `mount -a`
- * compares it with the source in fstab.
- */
+/* Writes the text that /proc/mounts shows as the mount's source. `mount -a`
+ * compares it with the source in fstab. */
 void options_name_source(const struct options *options, char text[PATH_MAX]);
 
 /* Completes options->args, once the source is known. Returns false if memory

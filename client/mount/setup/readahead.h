@@ -1,5 +1,4 @@
-/*
- * Raises the size of the kernel's read-ahead for the mount.
+/* Raises the size of the kernel's read-ahead for the mount.
  *
  * A FUSE file system starts with 128 KiB, which allows only one READ request at
  * a time. Root can raise the size through sysfs, but only after FUSE's INIT

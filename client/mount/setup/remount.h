@@ -1,8 +1,6 @@
-/*
- * Implements `raftfs-mount -o remount`, which mount(8) runs. It changes the
+/* Implements `raftfs-mount -o remount`, which mount(8) runs. It changes the
  * flags of a mount in the kernel, and tells the mount's process. If the mount
- * has stopped after a failure, it makes the mount work again.
- */
+ * has stopped after a failure, it makes the mount work again. */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_REMOUNT_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_REMOUNT_H
 

@@ -5,11 +5,9 @@
 
 #include <stdbool.h>
 
-/*
- * Unmounts a mount that is of no use any more, even if files are open. `why` is
+/* Unmounts a mount that is of no use any more, even if files are open. `why` is
  * printed to standard error. Returns false if umount(8) fails; umount itself
- * prints the reason.
- */
+ * prints the reason. */
 bool unmount_detach(const char *path, const char *why);
 
 /* argv[0] is "-u". Returns the exit status. */

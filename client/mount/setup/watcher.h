@@ -14,17 +14,14 @@
  * arguments does not find the watcher. */
 #define WATCHER_NAME "raftfs-watcher"
 
-/*
- * Opens the file of fusectl that aborts this FUSE connection, and returns its
+/* Opens the file of fusectl that aborts this FUSE connection, and returns its
  * descriptor, or -1. A notification to the kernel can wait for a request that
  * nobody serves any more, and only an abort ends that wait. Call this right
- * after mounting, because a later mount may get the same device number.
- */
+ * after mounting, because a later mount may get the same device number. */
 int watcher_open_abort_file(dev_t device);
 void watcher_abort_connection(void);
 
-/*
- * Starts the watcher, the child process that restarts this mount after a crash.
+/* Starts the watcher, the child process that restarts this mount after a crash.
  * It replaces an earlier watcher. The main thread calls this after the fork
  * into the background. A failure is logged; the mount works without a watcher.
  */

@@ -28,8 +28,7 @@ struct volume_record {
 	 * empty. */
 	char source_id[VOLUME_ID_BYTES];
 	enum volume_kind source_kind;
-	/*
-	 * If the volume was made from a directory that existed before, the path
+	/* If the volume was made from a directory that existed before, the path
 	 * of that directory. "" if a new directory was created for the volume.
 	 */
 	char existing[VOLUME_PATH_BYTES];
@@ -37,12 +36,10 @@ struct volume_record {
 	int64_t created_ns;		    /* since the epoch */
 	/* Only for a snapshot: the quota of a volume that is made from it. */
 	uint64_t bytes, files;
-	/*
-	 * Set only for a volume snapshot whose data is not copied yet (a
+	/* Set only for a volume snapshot whose data is not copied yet (a
 	 * "cut"); otherwise "". Meanwhile a snapshot of the whole file system
 	 * keeps that data. This random token is part of the file system
-	 * snapshot's name.
-	 */
+	 * snapshot's name. */
 	char cut[VOLUME_TOKEN_BYTES];
 };
 
@@ -51,10 +48,8 @@ struct volume {
 	struct volume_record record;
 	/* False while the data is still being copied, and cannot be used. */
 	bool is_ready;
-	/*
-	 * The present quota of a volume; for a snapshot, the quota of the
-	 * volume from which it was taken. 0 means no limit.
-	 */
+	/* The present quota of a volume; for a snapshot, the quota of the
+	 * volume from which it was taken. 0 means no limit. */
 	uint64_t bytes, files;
 	/* The directory to mount. */
 	char path[VOLUME_PATH_BYTES];
@@ -66,15 +61,11 @@ struct volume {
 struct volume_spec {
 	enum volume_kind kind;
 	const char *name; /* any text of 1 to 128 bytes */
-	/*
-	 * The wanted quota. If it is 0, a copy of a volume or snapshot gets the
-	 * quota of its source, and a new, empty volume gets bytes_most.
-	 */
+	/* The wanted quota. If it is 0, a copy of a volume or snapshot gets the
+	 * quota of its source, and a new, empty volume gets bytes_most. */
 	uint64_t bytes, files;
-	/*
-	 * the largest acceptable size; a larger volume does not satisfy the
-	 * request
-	 */
+	/* the largest acceptable size; a larger volume does not satisfy the
+	 * request */
 	uint64_t bytes_most;
 	/* Owner and mode of the top directory. The default is that of the
 	 * source, or else root and 0755. */
@@ -89,32 +80,24 @@ struct volume_spec {
 	const char *options;
 };
 
-/*
- * Returns true if `id` is a valid id of a volume. An id is used as a
+/* Returns true if `id` is a valid id of a volume. An id is used as a
  * directory's name. It has a letter or digit, and then letters, digits and
- * "_.-+".
- */
+ * "_.-+". */
 bool volume_id_is_valid(const char *id);
 
-/*
- * Derives a volume's id from its name. A name that is a valid id without '+' is
+/* Derives a volume's id from its name. A name that is a valid id without '+' is
  * used unchanged. For any other name, the id is the name's harmless characters,
  * a '+', and a hash of the name. Returns false if the name is empty or too
- * long.
- */
+ * long. */
 bool volume_id_of_name(const char *name, char id[VOLUME_ID_BYTES]);
 
-/*
- * Returns true if mounting the directory `path` would not expose the driver's
+/* Returns true if mounting the directory `path` would not expose the driver's
  * own files about the volumes below `root`. Both paths must be normalized by
- * value_path().
- */
+ * value_path(). */
 bool volume_path_is_safe(const char *root, const char *path);
 
-/*
- * Checks the request by itself, without looking at the cluster. Returns NULL if
- * it is valid, or else a text that says why not.
- */
+/* Checks the request by itself, without looking at the cluster. Returns NULL if
+ * it is valid, or else a text that says why not. */
 const char *volume_spec_fault(const struct volume_spec *spec);
 
 /* Returns NULL if `volume` satisfies the request, or else a text that says what
@@ -122,12 +105,10 @@ const char *volume_spec_fault(const struct volume_spec *spec);
 const char *volume_spec_conflict(const struct volume_spec *spec,
 				 const struct volume *volume);
 
-/*
- * Writes the record as lines of key=value, and returns the length. A snapshot
+/* Writes the record as lines of key=value, and returns the length. A snapshot
  * whose data is not copied yet (record->cut) is marked as format 2, which
  * drivers of release 0.10 refuse. Without the mark, they would see no data and
- * treat the snapshot as deleted.
- */
+ * treat the snapshot as deleted. */
 size_t volume_record_format(const struct volume_record *record,
 			    char text[VOLUME_RECORD_BYTES]);
 

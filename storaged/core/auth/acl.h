@@ -29,10 +29,8 @@
 #define ACL_DEFAULT_NAME "system.posix_acl_default"
 #define ACL_CAPS_NAME	 "security.capability" /* file capabilities */
 
-/*
- * The most entries in one ACL. The kernel's FUSE reads at most one page (4 KiB)
- * of an ACL, which holds this many.
- */
+/* The most entries in one ACL. The kernel's FUSE reads at most one page (4 KiB)
+ * of an ACL, which holds this many. */
 #define ACL_ENTRIES_MAX	    511u
 #define ACL_IMAGE_MAX_BYTES (4u + 8u * ACL_ENTRIES_MAX)
 

@@ -36,21 +36,17 @@ struct invitation {
 	int64_t expires_ns;
 	bool is_used;
 	uint8_t used_by[COMMAND_KEY_BYTES];
-	/*
-	 * The highest node id that a joining host has named in a REDEEM of this
-	 * invitation; 0 if no host has named one.
-	 */
+	/* The highest node id that a joining host has named in a REDEEM of this
+	 * invitation; 0 if no host has named one. */
 	uint32_t node;
 	char client[COMMAND_CLIENT_NAME_MAX];
 	size_t client_bytes; /* length of the client's name; 0 for a node */
 };
 
-/*
- * Applies COMMAND_INVITE or COMMAND_INVITE_EVICTING. Returns EXIST if a client
+/* Applies COMMAND_INVITE or COMMAND_INVITE_EVICTING. Returns EXIST if a client
  * of that name has joined, and FULL if there are too many invitations or
  * clients. Returns BUSY if too many invitations were made since this command
- * was proposed.
- */
+ * was proposed. */
 enum rfs_err invitations_make(struct apply *a);
 /* Applies COMMAND_REDEEM. Returns the errors of invitations_judge(), or INVALID
  * if a client redeems a node's invitation or a node redeems a client's. */

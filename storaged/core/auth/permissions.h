@@ -33,21 +33,17 @@ RFS_MUST_USE enum rfs_err permissions_allow(struct kv *kv,
 					    const struct inode *inode,
 					    uint32_t wanted);
 
-/*
- * Returns true if the mode bits or `acl`, the inode's access ACL, give the user
- * all `wanted` bits. The user must not be root.
- */
+/* Returns true if the mode bits or `acl`, the inode's access ACL, give the user
+ * all `wanted` bits. The user must not be root. */
 struct acl;
 bool permissions_allow_by(const struct acl *acl,
 			  const struct command_user *user,
 			  const struct inode *inode, uint32_t wanted);
 
-/*
- * These functions check whether a user may change the names in a directory. The
+/* These functions check whether a user may change the names in a directory. The
  * caller first checks that the user may search that directory. It then calls
  * permissions_add() for a new name, and permissions_remove() for a name that is
- * removed or replaced.
- */
+ * removed or replaced. */
 RFS_MUST_USE enum rfs_err permissions_add(struct kv *kv,
 					  const struct command_user *user,
 					  const struct inode *parent);

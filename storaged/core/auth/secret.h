@@ -1,9 +1,7 @@
-/*
- * A random key that only the storaged daemons of the cluster know. The first
+/* A random key that only the storaged daemons of the cluster know. The first
  * COMMAND_SECRET sets it. A node uses the key to sign tickets, which prove to
  * other nodes that a remote client has reached an inode by a path
- * (storaged/auth/ticketing.h).
- */
+ * (storaged/auth/ticketing.h). */
 #ifndef RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 #define RAFTFS_STORAGED_CORE_AUTH_SECRET_H
 

@@ -1,5 +1,4 @@
-/*
- * Computes the conflict set: what the commands in the log that are not yet
+/* Computes the conflict set: what the commands in the log that are not yet
  * applied may change. Also tests whether a read depends on anything in that
  * set.
  *
@@ -37,8 +36,7 @@ struct touch {
 
 struct conflicts {
 	bool everything; /* true if the commands may change anything at all */
-	/*
-	 * true if the commands may create inodes, with numbers from next_ino on
+	/* true if the commands may create inodes, with numbers from next_ino on
 	 */
 	bool makes;
 	/* true if the commands may delete inodes that have no name */
@@ -114,11 +112,9 @@ static bool named(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 	return true;
 }
 
-/*
- * Adds a name that a command creates, removes or replaces to the set. The inode
+/* Adds a name that a command creates, removes or replaces to the set. The inode
  * that has the name now is added with all aspects, because it may lose its last
- * name or get another parent.
- */
+ * name or get another parent. */
 static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		       struct bytes name)
 {
@@ -135,11 +131,9 @@ static void touch_name(struct conflicts *limbo, struct kv *kv, uint64_t dir,
 		touch(limbo, ino, TOUCH_ALL);
 }
 
-/*
- * Adds a command that creates a name. If the name exists already, the command
+/* Adds a command that creates a name. If the name exists already, the command
  * fails or only opens the file. No read can notice that, so the name is not
- * added to the set.
- */
+ * added to the set. */
 static void touch_made(struct conflicts *limbo, struct kv *kv)
 {
 	const struct command *command = &limbo->command;
@@ -150,10 +144,8 @@ static void touch_made(struct conflicts *limbo, struct kv *kv)
 		touch_name(limbo, kv, command->ino, command->name);
 }
 
-/*
- * Adds the file's extended attributes to the set if it has file capabilities,
- * because a change of its content removes them.
- */
+/* Adds the file's extended attributes to the set if it has file capabilities,
+ * because a change of its content removes them. */
 static void touch_caps(struct conflicts *limbo, struct kv *kv, uint64_t ino)
 {
 	struct inode inode;
@@ -178,12 +170,10 @@ static void touch_put(struct conflicts *limbo, struct kv *kv)
 	touch_caps(limbo, kv, ino);
 }
 
-/*
- * Adds the bytes [from, to) and the file's size to the set. If the file ends
+/* Adds the bytes [from, to) and the file's size to the set. If the file ends
  * before `from`, the gap becomes zeros and is added too. An earlier command of
  * the set may change the file's size, but that command has itself added the
- * affected bytes.
- */
+ * affected bytes. */
 static void touch_content(struct conflicts *limbo, struct kv *kv, uint64_t from,
 			  uint64_t to)
 {
@@ -223,11 +213,9 @@ static void touch_attributes(struct conflicts *limbo, struct kv *kv)
 		touch_content(limbo, kv, command->size_bytes, UINT64_MAX);
 }
 
-/*
- * Adds a RELEASE (a close), which can delete only an inode without a name. If
+/* Adds a RELEASE (a close), which can delete only an inode without a name. If
  * another command of the set removes the last name, that command adds the whole
- * inode.
- */
+ * inode. */
 static void touch_released(struct conflicts *limbo, struct kv *kv)
 {
 	struct inode inode;
@@ -239,11 +227,9 @@ static void touch_released(struct conflicts *limbo, struct kv *kv)
 
 static void touch_all_of(struct conflicts *limbo, struct kv *kv);
 
-/*
- * Adds each command of a batch to the set. limbo->makes covers only new inodes
+/* Adds each command of a batch to the set. limbo->makes covers only new inodes
  * with numbers from next_ino on. A batch uses lower numbers, which were
- * reserved earlier, so its new inodes are added one by one.
- */
+ * reserved earlier, so its new inodes are added one by one. */
 static void touch_parts(struct conflicts *limbo, struct kv *kv)
 {
 	struct batch_part part;
@@ -409,11 +395,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 	case COMMAND_LEASE_BREAK:
-		/*
-		 * These commands change only sessions, ranges of chunk ids,
+		/* These commands change only sessions, ranges of chunk ids,
 		 * open files or locks. The reads that this module checks show
-		 * none of those.
-		 */
+		 * none of those. */
 		return;
 	case COMMAND_DATE_MOMENTS:
 	case COMMAND_KEEP_QUOTAS:
@@ -424,20 +408,16 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_FORGET:
 	case COMMAND_THIN_WINDOW:
 	case COMMAND_UNDO_POINT:
-		/*
-		 * These commands affect only snapshots and other past states. A
-		 * read of a past state waits for all commands anyway.
-		 */
+		/* These commands affect only snapshots and other past states. A
+		 * read of a past state waits for all commands anyway. */
 		return;
 	case COMMAND_INVITE:
 	case COMMAND_INVITE_EVICTING:
 	case COMMAND_REDEEM:
 		return;
 	case COMMAND_REVOKE:
-		/*
-		 * A revoked client must get no answer once the REVOKE is
-		 * committed, so every read has to wait.
-		 */
+		/* A revoked client must get no answer once the REVOKE is
+		 * committed, so every read has to wait. */
 		limbo->everything = true;
 		return;
 	case COMMAND_CATALOG:
@@ -569,10 +549,8 @@ static bool is_orphan(struct kv *kv, uint64_t ino)
 	return query_getattr(kv, ino, &inode) == RFS_ERR_OK && inode.nlink == 0;
 }
 
-/*
- * Returns true if a command of the set may change one of these aspects of the
- * inode. The byte range [from, to) applies only to TOUCH_DATA.
- */
+/* Returns true if a command of the set may change one of these aspects of the
+ * inode. The byte range [from, to) applies only to TOUCH_DATA. */
 static bool bytes_touched(const struct conflicts *limbo, struct kv *kv,
 			  uint64_t ino, uint32_t aspects, uint64_t from,
 			  uint64_t to)
@@ -609,11 +587,9 @@ static bool name_touched(const struct conflicts *limbo, uint64_t dir,
 		       hash_order) != NULL;
 }
 
-/*
- * Returns true if the commands may change the result of a lookup. A lookup of
+/* Returns true if the commands may change the result of a lookup. A lookup of
  * ".." needs no special case: a directory that may be moved is in the set with
- * all aspects.
- */
+ * all aspects. */
 static bool lookup_touched(const struct conflicts *limbo, struct kv *kv,
 			   const struct conflicts_query *query)
 {
@@ -657,11 +633,9 @@ static bool listing_touched(const struct conflicts *limbo, struct kv *kv,
 		return true;
 	if (!query->with_attr || query->count == 0)
 		return false;
-	/*
-	 * The listing is affected if a command may change the attributes of a
+	/* The listing is affected if a command may change the attributes of a
 	 * listed inode. A listing that fails shows no attributes, so it is not
-	 * affected.
-	 */
+	 * affected. */
 	return query_readdir(kv, query->ino, query->cookie, look_at_listed,
 			     &listing, &end) == RFS_ERR_OK &&
 	       listing.touched;

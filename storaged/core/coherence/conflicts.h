@@ -38,32 +38,26 @@ struct conflicts;
 struct conflicts *conflicts_new(void);
 void conflicts_free(struct conflicts *limbo); /* accepts NULL */
 
-/*
- * To build the set, call conflicts_begin(), conflicts_add() for each encoded
+/* To build the set, call conflicts_begin(), conflicts_add() for each encoded
  * command in log order, and conflicts_end(). Pass the same transaction kv to
  * all calls. It shows the state before the first command, or after some of the
  * commands. If the state cannot be read, the set says that everything may
- * change.
- */
+ * change. */
 void conflicts_begin(struct conflicts *limbo, struct kv *kv);
 void conflicts_add(struct conflicts *limbo, struct kv *kv, struct bytes image);
 void conflicts_end(struct conflicts *limbo);
 
-/*
- * Calls `touched` with the hash (common/treehash.h) of each name and each
+/* Calls `touched` with the hash (common/treehash.h) of each name and each
  * existing inode that the commands may change. It leaves out new inodes, and
  * the deletion of inodes that have no name. Returns false if anything at all
- * may change.
- */
+ * may change. */
 bool conflicts_each(const struct conflicts *limbo,
 		    void (*touched)(void *ctx, uint64_t hash), void *ctx);
 
 enum conflicts_look {
-	/*
-	 * The kinds of read. The comment of each kind lists the fields of
+	/* The kinds of read. The comment of each kind lists the fields of
 	 * struct conflicts_query that it uses. A lookup uses ino and name, and
-	 * also returns the attributes of the inode that it finds.
-	 */
+	 * also returns the attributes of the inode that it finds. */
 	CONFLICTS_LOOKUP,
 	CONFLICTS_GETATTR,   /* ino */
 	CONFLICTS_READLINK,  /* ino */
@@ -73,10 +67,8 @@ enum conflicts_look {
 	CONFLICTS_LISTXATTR, /* ino */
 };
 
-/*
- * Describes a read request for conflicts_may_change(). That function also
- * considers what the request's permission check reads.
- */
+/* Describes a read request for conflicts_may_change(). That function also
+ * considers what the request's permission check reads. */
 struct conflicts_query {
 	enum conflicts_look look;
 	uint64_t ino;
@@ -90,8 +82,7 @@ struct conflicts_query {
 	uint32_t count;
 };
 
-/*
- * Returns true if the answer to the query may depend on whether a command of
+/* Returns true if the answer to the query may depend on whether a command of
  * the set is committed. False guarantees that it does not.
  *
  * kv is a transaction on the state that would give the answer. That must be the

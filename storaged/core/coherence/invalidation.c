@@ -1,5 +1,4 @@
-/*
- * Tells caches the last log index that may have changed each inode and name.
+/* Tells caches the last log index that may have changed each inode and name.
  * The information comes from the effects of applied entries, and from a
  * prediction (conflicts.h) for entries that are received but not yet applied.
  */

@@ -33,16 +33,13 @@ struct invalidation {
 	uint64_t index;		 /* the last log index that has been marked */
 };
 
-/*
- * Calls mark() for each inode and name that an applied entry has changed. Call
- * it in log order. The caller must handle effects->changed_all itself.
- */
+/* Calls mark() for each inode and name that an applied entry has changed. Call
+ * it in log order. The caller must handle effects->changed_all itself. */
 void invalidation_applied(struct invalidation *marks,
 			  const struct machine_effects *effects,
 			  uint64_t index);
 
-/*
- * These three handle entries that are received but not yet applied. They call
+/* These three handle entries that are received but not yet applied. They call
  * mark() for each inode and name that those entries may change. Call
  * invalidation_begin(), then invalidation_add() for each command after
  * marks->index. Then call invalidation_end() with the index of the last entry.

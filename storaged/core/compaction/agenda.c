@@ -1,8 +1,6 @@
-/*
- * Schedules compaction, which examines files in aligned ranges called windows.
+/* Schedules compaction, which examines files in aligned ranges called windows.
  * A table holds the recently changed areas, each of 64 adjacent windows.
- * Windows whose rewrite is postponed wait in sets called backlogs.
- */
+ * Windows whose rewrite is postponed wait in sets called backlogs. */
 #include "storaged/core/compaction/agenda.h"
 
 #include <stdlib.h>
@@ -20,33 +18,25 @@
 #define IMAGE_VERSION 1u
 #define BUSY_SLOTS    1024u
 
-/*
- * An area of a file is examined sooner, after AGENDA_HURRY_NS, if much of its
+/* An area of a file is examined sooner, after AGENDA_HURRY_NS, if much of its
  * chunk data has become unused. The threshold is this many times the size of a
- * window, the file range that compaction examines at a time.
- */
+ * window, the file range that compaction examines at a time. */
 #define HURRY_WINDOWS 4u
 
-/*
- * A file range that shares chunks with others can get unused bytes without
+/* A file range that shares chunks with others can get unused bytes without
  * being changed itself. So such ranges are examined again in rotation. For each
  * byte of chunk data that becomes unused anywhere, SHARED_PACE bytes of them
  * are examined. Their undetected waste is then at most about 1/SHARED_PACE of
- * their size.
- */
+ * their size. */
 #define SHARED_PACE 16u
-/*
- * SHARED_PACE limits how many bytes of file ranges with shared chunks are
+/* SHARED_PACE limits how many bytes of file ranges with shared chunks are
  * examined. Each examined range counts with the size of its data, plus this
- * fixed cost.
- */
+ * fixed cost. */
 #define SHARED_LOOK_BYTES (8 * KIB)
-/*
- * File ranges with shared chunks are examined in proportion to the chunk data
+/* File ranges with shared chunks are examined in proportion to the chunk data
  * that becomes unused (SHARED_PACE). This amount is added to the unused bytes,
  * so that even a few such bytes cause some ranges to be examined. It is added
- * at most once in AGENDA_QUIET_NS.
- */
+ * at most once in AGENDA_QUIET_NS. */
 #define SHARED_LOSS_MIN_BYTES (256 * KIB)
 
 struct area {
@@ -54,42 +44,31 @@ struct area {
 	/* links in agenda.waiting or agenda.passing */
 	struct area *prev, *next;
 	struct window_id first;
-	/*
-	 * One bit for each of the area's 64 windows (file ranges): it has
-	 * changed, and the next pass must examine it.
-	 */
+	/* One bit for each of the area's 64 windows (file ranges): it has
+	 * changed, and the next pass must examine it. */
 	uint64_t changed;
-	/*
-	 * One bit for each window that the running pass has not examined yet.
+	/* One bit for each window that the running pass has not examined yet.
 	 */
 	uint64_t pass;
 	uint64_t lost_bytes;
-	/*
-	 * True if compaction has rewritten a file range in this area. That
-	 * range may need another rewrite.
-	 */
+	/* True if compaction has rewritten a file range in this area. That
+	 * range may need another rewrite. */
 	bool was_rewritten;
 	/* when the area was added, or its last pass began */
 	int64_t since_ns;
-	/*
-	 * The time from which the area counts as quiet (no longer changing),
-	 * unless it changes again.
-	 */
+	/* The time from which the area counts as quiet (no longer changing),
+	 * unless it changes again. */
 	int64_t quiet_ns;
 	int64_t check_ns;
 };
 
-/*
- * Indexes into agenda.backlogs. A backlog is a set of file ranges ("windows")
+/* Indexes into agenda.backlogs. A backlog is a set of file ranges ("windows")
  * whose compaction is postponed. If a window's urgency is known, its enum
- * waste_need is the index of its backlog.
- */
+ * waste_need is the index of its backlog. */
 enum {
 	BACKLOG_SHARED = WASTE_NONE,
-	/*
-	 * File ranges (windows) whose urgency is not known, because they were
-	 * not examined yet. To be safe, they are treated as the most urgent.
-	 */
+	/* File ranges (windows) whose urgency is not known, because they were
+	 * not examined yet. To be safe, they are treated as the most urgent. */
 	BACKLOG_UNKNOWN = WASTE_HOLLOW,
 	/* Only agenda_decode() adds windows to this backlog. */
 	BACKLOG_RELOCATE = WASTE_NEEDS,
@@ -103,10 +82,8 @@ struct backlog {
 	int64_t rests_ns; /* the backlog pauses until this time */
 };
 
-/*
- * A recently changed file, in a hash table without collision handling. Files
- * that share a slot displace each other, so a busy file may be missed.
- */
+/* A recently changed file, in a hash table without collision handling. Files
+ * that share a slot displace each other, so a busy file may be missed. */
 struct busy_file {
 	uint64_t map;
 	int64_t quiet_ns;
@@ -115,16 +92,12 @@ struct busy_file {
 struct agenda {
 	uint32_t window_bytes;
 	enum waste_need least;
-	/*
-	 * The rest of the file range (window) that is being examined; may be
-	 * empty.
-	 */
+	/* The rest of the file range (window) that is being examined; may be
+	 * empty. */
 	struct waste_query rest;
 	bool rest_is_shared; /* the current window is from BACKLOG_SHARED */
-	/*
-	 * Index of the backlog that supplies the next window. The value
-	 * BACKLOGS means that the list `passing` supplies it.
-	 */
+	/* Index of the backlog that supplies the next window. The value
+	 * BACKLOGS means that the list `passing` supplies it. */
 	uint32_t turn;
 
 	struct table areas;
@@ -135,26 +108,18 @@ struct agenda {
 	struct busy_file busy[BUSY_SLOTS];
 
 	struct backlog backlogs[BACKLOGS];
-	/*
-	 * The number of rounds through BACKLOG_SHARED that are still due. That
+	/* The number of rounds through BACKLOG_SHARED that are still due. That
 	 * backlog has the file ranges that share chunks. After chunk data has
-	 * become unused, each of these ranges must be examined once more.
-	 */
+	 * become unused, each of these ranges must be examined once more. */
 	uint32_t shared_rounds;
-	/*
-	 * How many more bytes of the ranges in BACKLOG_SHARED may be examined;
-	 * see SHARED_PACE.
-	 */
+	/* How many more bytes of the ranges in BACKLOG_SHARED may be examined;
+	 * see SHARED_PACE. */
 	int64_t shared_credit_bytes;
-	/*
-	 * The earliest time at which SHARED_LOSS_MIN_BYTES may raise
-	 * shared_credit_bytes again.
-	 */
+	/* The earliest time at which SHARED_LOSS_MIN_BYTES may raise
+	 * shared_credit_bytes again. */
 	int64_t shared_grant_ns;
-	/*
-	 * Rewrites that only join extents (WASTE_SEAMS) are limited by a token
-	 * bucket. This is the time at which that bucket is full again.
-	 */
+	/* Rewrites that only join extents (WASTE_SEAMS) are limited by a token
+	 * bucket. This is the time at which that bucket is full again. */
 	int64_t repaid_ns;
 };
 
@@ -198,11 +163,9 @@ static void put_off(struct agenda *agenda, uint32_t kind,
 {
 	struct backlog *backlog = &agenda->backlogs[kind];
 
-	/*
-	 * The backlog is empty, so its next round must start at the first file
+	/* The backlog is empty, so its next round must start at the first file
 	 * range. end_round() normally resets `next`, but it is not called if
-	 * the backlog becomes empty during a round.
-	 */
+	 * the backlog becomes empty during a round. */
 	if (backlog->set.count == 0 && kind != BACKLOG_SHARED)
 		backlog->next = (struct window_id){0, 0};
 	window_set_add(&backlog->set, span_of(window));
@@ -386,11 +349,9 @@ static bool has_allowance(const struct agenda *agenda, int64_t now_ns)
 	return agenda->repaid_ns - now_ns < AGENDA_SEAMS_NS;
 }
 
-/*
- * Returns true if this backlog has postponed file ranges, and compaction is
+/* Returns true if this backlog has postponed file ranges, and compaction is
  * allowed to examine them at present. The backlog's pause (rests_ns) is ignored
- * here.
- */
+ * here. */
 static bool is_open(const struct agenda *agenda, uint32_t kind)
 {
 	if (agenda->backlogs[kind].set.count == 0 ||
@@ -415,10 +376,8 @@ static void end_round(struct agenda *agenda, uint32_t kind, int64_t now_ns)
 	}
 }
 
-/*
- * Begins to examine the next window (file range) of this backlog. If that
- * window has no data, skips to the next data instead.
- */
+/* Begins to examine the next window (file range) of this backlog. If that
+ * window has no data, skips to the next data instead. */
 static void step_backlog(struct agenda *agenda, uint32_t kind, struct kv *kv,
 			 int64_t now_ns)
 {
@@ -460,10 +419,8 @@ static bool is_due(const struct agenda *agenda, uint32_t kind, int64_t now_ns)
 
 /* --- deciding --- */
 
-/*
- * Chooses the next file range to examine. The recently changed areas and each
- * backlog of postponed ranges take turns. Returns false if nothing is due.
- */
+/* Chooses the next file range to examine. The recently changed areas and each
+ * backlog of postponed ranges take turns. Returns false if nothing is due. */
 static bool choose_window(struct agenda *agenda, struct kv *kv, int64_t now_ns)
 {
 	begin_passes(agenda, now_ns);
@@ -531,12 +488,10 @@ bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 	const struct window_id window = window_of(agenda, plan->range);
 	const int64_t byte_ns = AGENDA_SEAMS_NS / (int64_t)AGENDA_SEAMS_BYTES;
 
-	/*
-	 * This file range has too many unused bytes, but the disks are too full
+	/* This file range has too many unused bytes, but the disks are too full
 	 * for an ordinary rewrite. Only data in mostly unused chunks may be
 	 * rewritten now. Queue the range to be examined again with is_full set,
-	 * which looks for such data.
-	 */
+	 * which looks for such data. */
 	if (plan->need == WASTE_DEAD && agenda->least >= WASTE_HOLLOW &&
 	    !agenda->rest.is_full) {
 		put_off(agenda, BACKLOG_UNKNOWN, window);

@@ -26,24 +26,18 @@
 #include "common/units.h"
 #include "storaged/core/compaction/waste.h"
 
-/*
- * The most changed areas that are tracked. An area consists of 64 adjacent
- * windows, the file ranges that compaction examines at a time.
- */
+/* The most changed areas that are tracked. An area consists of 64 adjacent
+ * windows, the file ranges that compaction examines at a time. */
 #define AGENDA_AREAS_MAX 16384u
 #define AGENDA_QUIET_NS	 (10 * NS_PER_SEC)
 #define AGENDA_BUSY_NS	 (30 * NS_PER_SEC)
-/*
- * An area of a file that keeps changing is examined after this time, instead of
- * AGENDA_BUSY_NS, if much of its chunk data has become unused.
- */
+/* An area of a file that keeps changing is examined after this time, instead of
+ * AGENDA_BUSY_NS, if much of its chunk data has become unused. */
 #define AGENDA_HURRY_NS (2 * NS_PER_SEC)
 
-/*
- * Rewrites that only join a few extents (WASTE_SEAMS) are rate-limited, because
+/* Rewrites that only join a few extents (WASTE_SEAMS) are rate-limited, because
  * one small write can cause such a rewrite. A token bucket holds
- * AGENDA_SEAMS_BYTES, and refills over AGENDA_SEAMS_NS.
- */
+ * AGENDA_SEAMS_BYTES, and refills over AGENDA_SEAMS_NS. */
 #define AGENDA_SEAMS_BYTES GIB
 #define AGENDA_SEAMS_NS	   (3600 * NS_PER_SEC)
 
@@ -58,14 +52,11 @@ void agenda_free(struct agenda *agenda); /* accepts NULL */
 void agenda_note(struct agenda *agenda, const struct machine_effects *effects,
 		 int64_t now_ns);
 
-/*
- * Schedules a scan of all files, because the state has changes that were not
- * passed to agenda_note().
- */
+/* Schedules a scan of all files, because the state has changes that were not
+ * passed to agenda_note(). */
 void agenda_miss_all(struct agenda *agenda, int64_t now_ns);
 
-/*
- * Allows rewrites whose urgency is `least` or higher. WASTE_NEEDS allows none.
+/* Allows rewrites whose urgency is `least` or higher. WASTE_NEEDS allows none.
  */
 void agenda_allow(struct agenda *agenda, enum waste_need least);
 
@@ -75,23 +66,17 @@ void agenda_allow(struct agenda *agenda, enum waste_need least);
 RFS_MUST_USE enum rfs_err agenda_step(struct agenda *agenda, struct kv *kv,
 				      int64_t now_ns, struct waste_plan *plan);
 
-/*
- * Returns true if the caller should carry out the planned rewrite now. Returns
- * false if the agenda has postponed it.
- */
+/* Returns true if the caller should carry out the planned rewrite now. Returns
+ * false if the agenda has postponed it. */
 bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 		  int64_t now_ns);
-/*
- * Reports that the planned rewrite has failed. Its range is examined again
- * after a while.
- */
+/* Reports that the planned rewrite has failed. Its range is examined again
+ * after a while. */
 void agenda_failed(struct agenda *agenda, const struct waste_plan *plan,
 		   int64_t now_ns);
 
-/*
- * Returns true if some rewrites are postponed because agenda_allow() has
- * allowed only more urgent ones.
- */
+/* Returns true if some rewrites are postponed because agenda_allow() has
+ * allowed only more urgent ones. */
 bool agenda_has_postponed(const struct agenda *agenda);
 
 /* Returns true if agenda_step() has work, now or when more time has passed. */

@@ -1,8 +1,6 @@
-/*
- * Applies COMMAND_COMPACT, which points a file's extents at a new chunk with a
+/* Applies COMMAND_COMPACT, which points a file's extents at a new chunk with a
  * copy of their bytes. One walk compares the copied ranges with the present
- * extents.
- */
+ * extents. */
 #include "storaged/core/compaction/compact.h"
 
 #include <sys/param.h>
@@ -17,19 +15,16 @@ struct mover {
 	struct apply *a;
 	uint64_t map;
 	uint32_t looks_left;
-	/*
-	 * An extent that points into the new chunk. Adjacent moved ranges are
+	/* An extent that points into the new chunk. Adjacent moved ranges are
 	 * appended to it, and only then is it written to the file's extent map.
 	 */
 	struct chunkmap_extent run;
 };
 
-/*
- * Returns the time after which all snapshots show the present value of the
+/* Returns the time after which all snapshots show the present value of the
  * extent that ends at `end`. That is the timestamp of the extent's last undo
  * record, which keeps an old value for snapshots. Returns 0 if there is no undo
- * record, and -1 if there are too many to search.
- */
+ * record, and -1 if there are too many to search. */
 static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 {
 	struct key room;
@@ -46,11 +41,9 @@ static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 	return -1;
 }
 
-/*
- * Returns true if the extents that end at `end` and at other_end are visible in
+/* Returns true if the extents that end at `end` and at other_end are visible in
  * exactly the same kept past states. Only then may bytes move from one extent
- * to the other without changing a snapshot.
- */
+ * to the other without changing a snapshot. */
 static bool compact_may_join(struct kv *kv, uint64_t map, uint64_t end,
 			     uint64_t other_end)
 {
@@ -104,10 +97,8 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	struct kv *kv = m->a->kv;
 	struct query_chunk record;
 
-	/*
-	 * Leave the extent alone if a kept past state needs its chunk, because
-	 * moving the extent would free nothing.
-	 */
+	/* Leave the extent alone if a kept past state needs its chunk, because
+	 * moving the extent would free nothing. */
 	if (chunkmap_chunk(kv, extent->chunk, &record) || record.kept > 0)
 		return false;
 	if ((has_left &&
@@ -120,10 +111,8 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	if (has_left)
 		chunkmap_add(m->a, m->map, &left);
 	if (has_right) {
-		/*
-		 * A record's key is the end of its extent. `right` ends where
-		 * `extent` does, so it overwrites that record.
-		 */
+		/* A record's key is the end of its extent. `right` ends where
+		 * `extent` does, so it overwrites that record. */
 		chunkmap_add(m->a, m->map, &right);
 		chunkmap_uncount(m->a, extent->chunk);
 	} else {
@@ -132,11 +121,9 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	return true;
 }
 
-/*
- * `source` and `copy` describe the same range of the file, in the old chunk and
+/* `source` and `copy` describe the same range of the file, in the old chunk and
  * in the new one. Changes the file's extents to point at `copy`, wherever they
- * still point at `source`.
- */
+ * still point at `source`. */
 static void move_source(struct mover *m, const struct chunkmap_extent *source,
 			const struct chunkmap_extent *copy)
 {

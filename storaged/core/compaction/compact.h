@@ -23,8 +23,7 @@
 /* The most extents that one entry examines. */
 #define COMPACT_EXTENTS_MAX (2 * COMMAND_SOURCES_MAX)
 
-/*
- * Applies COMMAND_COMPACT. Returns the errors of chunkmap_check(). If no extent
+/* Applies COMMAND_COMPACT. Returns the errors of chunkmap_check(). If no extent
  * uses the new chunk, the chunk is freed at once. a->kv must be the plain
  * transaction, not an undo_writer, which would save old values for snapshots.
  */

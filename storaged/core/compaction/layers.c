@@ -1,10 +1,8 @@
-/*
- * Plans the compaction of a file range of which snapshots or other past states
+/* Plans the compaction of a file range of which snapshots or other past states
  * keep old extents. Each old or present extent is a "version". Versions that
  * overlap or continue each other in a chunk are joined to "runs". Some runs are
  * then chosen for one new chunk. Uses of a chunk elsewhere are estimated as in
- * waste.c.
- */
+ * waste.c. */
 #include "storaged/core/compaction/layers.h"
 
 #include <stdlib.h>
@@ -17,19 +15,15 @@
 
 #define NEIGHBOURS_MAX (LAYERS_VERSIONS_MAX / 2)
 #define ITEMS_MAX      (LAYERS_VERSIONS_MAX + 2 * NEIGHBOURS_MAX)
-/*
- * The most extents, old or present, that one planned rewrite moves. It is below
+/* The most extents, old or present, that one planned rewrite moves. It is below
  * the limit of COMMAND_RELOCATE, because writers may add extents before that
- * command is applied.
- */
+ * command is applied. */
 #define MOVES_MAX (RELOCATE_MOVES_MAX - RELOCATE_MOVES_MAX / 8)
 
 _Static_assert(ITEMS_MAX < RELOCATE_READS_MAX, "an entry reaches all items");
 
-/*
- * Flags for `traits` in struct item (one old or present extent). A struct run
- * has the flags of all its items.
- */
+/* Flags for `traits` in struct item (one old or present extent). A struct run
+ * has the flags of all its items. */
 /* the extent belongs to the examined range, not to a neighbour */
 #define IS_OWN	   1u
 #define IS_OLDEST  2u
@@ -47,29 +41,23 @@ struct item {
 
 struct run {
 	struct query_extent part;
-	/*
-	 * File offsets of the extents in this run: the lowest start, the lowest
-	 * end and the highest end.
-	 */
+	/* File offsets of the extents in this run: the lowest start, the lowest
+	 * end and the highest end. */
 	uint64_t from, first_end, last_end;
 	/* estimate of how many bytes of the run's chunk are in use */
 	uint64_t live_bytes;
 	uint32_t count; /* number of old and present extents in the run */
 	uint32_t traits;
-	/*
-	 * Identifies the windows (aligned file ranges) that the run touches;
-	 * see border_of().
-	 */
+	/* Identifies the windows (aligned file ranges) that the run touches;
+	 * see border_of(). */
 	uint64_t border;
 };
 
 enum layer { LAYER_BASE, LAYER_ABOVE, LAYER_OTHER };
 
-/*
- * The sets of runs (ranges of chunks) that may be copied into a new chunk, in
+/* The sets of runs (ranges of chunks) that may be copied into a new chunk, in
  * order of preference. GROUP_BASE has the runs that the oldest kept state of
- * the file uses.
- */
+ * the file uses. */
 enum group {
 	GROUP_BASE,
 	GROUP_ABOVE,	/* the other runs that the present file uses */
@@ -82,17 +70,13 @@ struct look {
 	const struct waste_query *query;
 	struct waste_plan *plan;
 	struct versions walk;
-	/*
-	 * The present extent that reaches past the end of the examined range;
-	 * all zero if there is no such extent.
-	 */
+	/* The present extent that reaches past the end of the examined range;
+	 * all zero if there is no such extent. */
 	struct chunkmap_extent last;
 	uint32_t joinable_count;
-	/*
-	 * The number of `items` that end in the examined file range. They are
+	/* The number of `items` that end in the examined file range. They are
 	 * the first elements of `items`, but only until collect_neighbours()
-	 * adds other extents and sorts the array.
-	 */
+	 * adds other extents and sorts the array. */
 	uint32_t own_count;
 	uint32_t item_count;
 	uint32_t run_count;
@@ -170,11 +154,9 @@ static void collect_own(struct look *l)
 		plan->next_after_ns = l->walk.last.until_ns;
 }
 
-/*
- * Collects the old and present extents that lie outside the examined range but
+/* Collects the old and present extents that lie outside the examined range but
  * use one of its chunks. The search goes up to the file offset `to`. Returns
- * false if it stopped early, after NEIGHBOURS_MAX extents.
- */
+ * false if it stopped early, after NEIGHBOURS_MAX extents. */
 static bool collect_until(struct look *l, uint64_t to)
 {
 	struct version version;
@@ -210,11 +192,9 @@ static uint32_t load_chunk(struct look *l, uint32_t first,
 	return end - first;
 }
 
-/*
- * Collects the extents outside the examined range that use the range's chunks.
+/* Collects the extents outside the examined range that use the range's chunks.
  * They are most likely at the file offsets where a chunk was first written, so
- * the search covers those offsets.
- */
+ * the search covers those offsets. */
 static void collect_neighbours(struct look *l)
 {
 	const struct machine_range range = l->query->range;
@@ -236,12 +216,10 @@ static void collect_neighbours(struct look *l)
 		to = MAX(to, MAX(start + record.bytes, range.to));
 	}
 	collect_until(l, to);
-	/*
-	 * Also collect the extents before the examined range, but drop them
+	/* Also collect the extents before the examined range, but drop them
 	 * again if there are too many. COMMAND_RELOCATE reads only a limited
 	 * number of extents. If it began with so many, it would stop before it
-	 * reaches the range.
-	 */
+	 * reaches the range. */
 	if (from < range.from && l->query->after_ns == 0) {
 		const uint32_t count = l->item_count;
 
@@ -266,10 +244,8 @@ static bool continues_run(const struct run *run, const struct item *item)
 		 item->start == part->offset + part->length));
 }
 
-/*
- * Joins items[0] and the following items that overlap or continue it in the
- * chunk into one run, which is copied as a whole.
- */
+/* Joins items[0] and the following items that overlap or continue it in the
+ * chunk into one run, which is copied as a whole. */
 static struct run make_run(const struct item *items, uint32_t count,
 			   const struct query_chunk *record)
 {
@@ -296,8 +272,7 @@ static struct run make_run(const struct item *items, uint32_t count,
 	return run;
 }
 
-/*
- * Compaction examines a file in aligned ranges called windows. A run, a range
+/* Compaction examines a file in aligned ranges called windows. A run, a range
  * of a chunk that extents use, may belong to several windows. Returns a number
  * that identifies the run's windows, or 0 if the run concerns only the examined
  * range.
@@ -317,11 +292,9 @@ static uint64_t border_of(const struct look *l, const struct run *run)
 	return run->first_end <= l->plan->range.from ? 1 : 2;
 }
 
-/*
- * All `items` are extents that use the same chunk. Joins them into runs, which
+/* All `items` are extents that use the same chunk. Joins them into runs, which
  * are contiguous ranges of that chunk. The runs that compaction may move are
- * added to l->runs.
- */
+ * added to l->runs. */
 static void add_runs(struct look *l, const struct item *items, uint32_t count,
 		     const struct query_chunk *record)
 {
@@ -412,12 +385,10 @@ static bool is_in(const struct look *l, const struct run *run, enum group group)
 	return 2 * live <= whole;
 }
 
-/*
- * Returns true if the two runs (ranges of chunks) are adjacent in the present
+/* Returns true if the two runs (ranges of chunks) are adjacent in the present
  * file, but their data is not contiguous in one chunk. Such a "seam" counts
  * only between present extents. A seam between old extents disappears anyway
- * when the past states expire.
- */
+ * when the past states expire. */
 static bool has_seam(const struct run *left, const struct run *right)
 {
 	const struct query_extent *a = &left->part, *b = &right->part;
@@ -428,11 +399,9 @@ static bool has_seam(const struct run *left, const struct run *right)
 		a->chunk_offset + a->length != b->chunk_offset);
 }
 
-/*
- * Computes *sum for one batch: the group's runs (ranges of chunks) from
+/* Computes *sum for one batch: the group's runs (ranges of chunks) from
  * l->runs[at] on, as many as fit into one command. Returns the index at which
- * the next batch begins.
- */
+ * the next batch begins. */
 static uint32_t sum_batch(const struct look *l, enum group group, uint32_t at,
 			  struct plan_sum *sum)
 {
@@ -470,24 +439,20 @@ static enum waste_need need_of(const struct look *l, enum group group,
 	const enum waste_need of_seams = plan_seam_need(sum);
 	enum waste_need need = plan_dead_need(sum);
 
-	/*
-	 * Some chunks may be mostly unused, although the examined file range as
+	/* Some chunks may be mostly unused, although the examined file range as
 	 * a whole has few unused bytes. Copying data out of those chunks would
 	 * free too little to be worth a log entry. So the urgency is limited to
-	 * that of the whole range.
-	 */
+	 * that of the whole range. */
 	if (of_all < WASTE_DEAD)
 		need = MIN(need, of_all);
 	if (group == GROUP_BASE)
 		return MAX(need, of_seams);
 	if (group != GROUP_ABOVE)
 		return need;
-	/*
-	 * Compaction never puts data of the file's oldest kept state and later
+	/* Compaction never puts data of the file's oldest kept state and later
 	 * writes into one chunk. So a range with such old data stays fragmented
 	 * even after a rewrite. Mild fragmentation then does not justify a
-	 * rewrite.
-	 */
+	 * rewrite. */
 	return of_seams == WASTE_SEAMS && layer_of(&l->runs[0]) == LAYER_BASE
 		       ? WASTE_NONE
 		       : of_seams;
@@ -512,11 +477,9 @@ static void plan_batch(struct look *l, enum group group, uint32_t first,
 	}
 }
 
-/*
- * Splits the group's runs (ranges of chunks to copy) into batches that each fit
+/* Splits the group's runs (ranges of chunks to copy) into batches that each fit
  * one command. Puts the most urgent batch into l->plan. The search stops once
- * the plan's urgency is at least `enough`.
- */
+ * the plan's urgency is at least `enough`. */
 static void choose_from(struct look *l, enum group group,
 			enum waste_need enough)
 {

@@ -1,5 +1,4 @@
-/*
- * Plans a COMMAND_RELOCATE: the compaction of a file range (window) of which
+/* Plans a COMMAND_RELOCATE: the compaction of a file range (window) of which
  * kept past states ("moments") have old extents.
  *
  * Each old or present extent is a version (versions.h). A byte of a chunk is in
@@ -17,17 +16,13 @@
 
 #include "storaged/core/compaction/plan.h"
 
-/*
- * One call of layers_look() examines at most this many old and present extents.
- * It also reads up to half as many on each side of the range.
- */
+/* One call of layers_look() examines at most this many old and present extents.
+ * It also reads up to half as many on each side of the range. */
 #define LAYERS_VERSIONS_MAX 2048u
 
-/*
- * Examines the old and present extents that end in the query's range, and fills
+/* Examines the old and present extents that end in the query's range, and fills
  * *plan. The range is the unexamined rest of one compaction window. Returns OK,
- * NOMEM, or the error of kv.
- */
+ * NOMEM, or the error of kv. */
 RFS_MUST_USE enum rfs_err layers_look(struct kv *kv,
 				      const struct waste_query *query,
 				      struct waste_plan *plan);

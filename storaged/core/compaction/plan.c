@@ -1,22 +1,16 @@
-/*
- * Rates how urgently a file range needs compaction (STORAGE.md), and builds the
- * log command for a planned rewrite.
- */
+/* Rates how urgently a file range needs compaction (STORAGE.md), and builds the
+ * log command for a planned rewrite. */
 #include "storaged/core/compaction/plan.h"
 
 #include <stdlib.h>
 
 #include "storaged/core/command_fields.h"
 
-/*
- * A range counts as fragmented (WASTE_CRUMBS) only if the writes that made it
- * had at most this size on average.
- */
+/* A range counts as fragmented (WASTE_CRUMBS) only if the writes that made it
+ * had at most this size on average. */
 #define CRUMBS_BYTES 16384u
-/*
- * A range with only a few extents (WASTE_SEAMS) is rewritten only if it has
- * more bytes than this. Less data reads as fast in a few pieces as in one.
- */
+/* A range with only a few extents (WASTE_SEAMS) is rewritten only if it has
+ * more bytes than this. Less data reads as fast in a few pieces as in one. */
 #define SEAMS_MIN_BYTES 65536u
 #define BEHIND_SHARE	3u
 
@@ -50,11 +44,9 @@ enum waste_need plan_dead_need(const struct plan_sum *sum)
 
 enum waste_need plan_seam_need(const struct plan_sum *sum)
 {
-	/*
-	 * Estimate the number of writes from the boundaries between extents
+	/* Estimate the number of writes from the boundaries between extents
 	 * ("seams"). An overwrite makes two boundaries, and an append makes
-	 * one.
-	 */
+	 * one. */
 	const uint32_t writes = sum->dead_bytes ? sum->seams / 2 : sum->seams;
 	/* The end of a growing file is left alone; otherwise each append would
 	 * cause a rewrite. */

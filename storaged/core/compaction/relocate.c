@@ -1,18 +1,14 @@
-/*
- * Applies COMMAND_RELOCATE, which points the old and present extents of a file
- * range at a new chunk with a copy of their bytes.
- */
+/* Applies COMMAND_RELOCATE, which points the old and present extents of a file
+ * range at a new chunk with a copy of their bytes. */
 #include "storaged/core/compaction/relocate.h"
 
 #include "storaged/core/command_fields.h"
 #include "storaged/core/compaction/versions.h"
 #include "storaged/core/snapshot/undo.h"
 
-/*
- * `sources` lists the copied ranges, sorted by chunk and offset. Returns the
+/* `sources` lists the copied ranges, sorted by chunk and offset. Returns the
  * last one that begins at or before the extent's data. The result is all zero
- * if there is no such range.
- */
+ * if there is no such range. */
 static struct command_source source_before(struct bytes sources,
 					   const struct chunkmap_extent *extent)
 {
@@ -39,10 +35,8 @@ static struct command_source source_before(struct bytes sources,
 	return found;
 }
 
-/*
- * Points an old or present extent at the new chunk `copy`. Returns false if
- * that chunk lacks some of the extent's bytes.
- */
+/* Points an old or present extent at the new chunk `copy`. Returns false if
+ * that chunk lacks some of the extent's bytes. */
 static bool move_version(struct apply *a, struct version *version,
 			 uint64_t copy)
 {

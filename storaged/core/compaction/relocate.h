@@ -1,5 +1,4 @@
-/*
- * COMMAND_RELOCATE: compaction that also covers snapshots and other kept past
+/* COMMAND_RELOCATE: compaction that also covers snapshots and other kept past
  * states. It points old and present extents at a new chunk with a copy of their
  * bytes. An extent moves only if the copy has all its bytes (rule V7).
  *
@@ -18,20 +17,16 @@
 
 #include "storaged/core/apply.h"
 
-/*
- * The most extents, old or present, that one log entry reads, moves and joins.
- * The work of an entry must not grow with the file (F26).
- */
+/* The most extents, old or present, that one log entry reads, moves and joins.
+ * The work of an entry must not grow with the file (F26). */
 #define RELOCATE_READS_MAX 4608u
 #define RELOCATE_MOVES_MAX 1024u
 #define RELOCATE_JOINS_MAX 512u
 
-/*
- * Applies COMMAND_RELOCATE. Returns the errors of chunkmap_check(). If no
+/* Applies COMMAND_RELOCATE. Returns the errors of chunkmap_check(). If no
  * extent uses the new chunk, the chunk is freed at once. a->kv must be the
  * plain transaction, not an undo_writer, which would save old values for
- * snapshots.
- */
+ * snapshots. */
 enum rfs_err relocate_apply(struct apply *a);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Walks the present extents of a file together with the old extents that undo
- * records keep for snapshots.
- */
+/* Walks the present extents of a file together with the old extents that undo
+ * records keep for snapshots. */
 #include "storaged/core/compaction/versions.h"
 
 #include <sys/param.h>

@@ -13,20 +13,14 @@
 
 #define VERSION_PRESENT INT64_MAX
 
-/*
- * An extent, and the period (after_ns, until_ns] in which it was valid. Kept
- * past states ("moments") with a timestamp in that period show this extent.
- */
+/* An extent, and the period (after_ns, until_ns] in which it was valid. Kept
+ * past states ("moments") with a timestamp in that period show this extent. */
 struct version {
-	/*
-	 * extent.chunk is 0 if the file had no extent with this end offset
-	 * during that period.
-	 */
+	/* extent.chunk is 0 if the file had no extent with this end offset
+	 * during that period. */
 	struct chunkmap_extent extent;
-	/*
-	 * Start of the period. It is -1 if unknown, because the walk has
-	 * skipped the previous version of this extent.
-	 */
+	/* Start of the period. It is -1 if unknown, because the walk has
+	 * skipped the previous version of this extent. */
 	int64_t after_ns;
 	int64_t until_ns;
 };
@@ -40,12 +34,10 @@ struct versions {
 	struct version saved, present;
 };
 
-/*
- * Begins a walk over the extents that end after `offset`. Pass 0 as after_ns to
+/* Begins a walk over the extents that end after `offset`. Pass 0 as after_ns to
  * get all their versions. To resume an interrupted walk, pass a timestamp. The
  * walk then skips the versions up to that timestamp, but only for the extent
- * that ends at offset + 1.
- */
+ * that ends at offset + 1. */
 void versions_begin(struct versions *walk, struct kv *kv, uint64_t map,
 		    uint64_t offset, int64_t after_ns);
 
@@ -57,17 +49,13 @@ uint64_t versions_next_end(const struct versions *walk);
  * `to`, which must be below UINT64_MAX. */
 bool versions_next(struct versions *walk, uint64_t to, struct version *version);
 
-/*
- * Returns true if the two extents can be joined into one present extent,
- * without changing what any snapshot or other past state shows.
- */
+/* Returns true if the two extents can be joined into one present extent,
+ * without changing what any snapshot or other past state shows. */
 bool versions_may_join(const struct version *left, const struct version *right);
 
-/*
- * Advances *map and *offset to the next byte that compaction must examine. That
+/* Advances *map and *offset to the next byte that compaction must examine. That
  * is a byte of a present extent, or the last byte of an old extent. Returns
- * false if neither this extent map nor a later one has such a byte.
- */
+ * false if neither this extent map nor a later one has such a byte. */
 bool versions_find(struct kv *kv, uint64_t *map, uint64_t *offset);
 
 #endif

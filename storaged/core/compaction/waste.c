@@ -1,5 +1,4 @@
-/*
- * Finds unused chunk bytes and needless extents in a "window", an aligned range
+/* Finds unused chunk bytes and needless extents in a "window", an aligned range
  * of a file.
  *
  * The state has no index from a chunk to its extents. So only the extents near
@@ -39,10 +38,8 @@ struct look {
 	uint64_t window_end;
 	uint32_t count;
 	uint32_t use_count;
-	/*
-	 * The extents that overlap the examined range. They may reach beyond
-	 * it.
-	 */
+	/* The extents that overlap the examined range. They may reach beyond
+	 * it. */
 	struct chunkmap_extent extents[COMMAND_SOURCES_MAX];
 	struct use uses[COMMAND_SOURCES_MAX];
 	/* totals of the extents that the rewrite would copy */
@@ -115,11 +112,9 @@ static void count_between(struct look *l, uint64_t from, uint64_t to)
 	}
 }
 
-/*
- * Counts the extents that lie outside the examined file range (the window) but
+/* Counts the extents that lie outside the examined file range (the window) but
  * use one of its chunks. They are most likely at the file offsets where a chunk
- * was first written, so the search covers those offsets.
- */
+ * was first written, so the search covers those offsets. */
 static void count_neighbours(struct look *l)
 {
 	uint64_t from = UINT64_MAX, to = 0;
@@ -156,12 +151,10 @@ static void judge_use(struct use *use)
 	use->stays = shared && !plan_is_partly_dead(live_bytes(use), whole);
 }
 
-/*
- * Returns true if the result for the examined file range depends on extents
+/* Returns true if the result for the examined file range depends on extents
  * outside it. That is so if they share a chunk with the range, and a change to
  * them could leave unused bytes in that chunk. Call it before
- * count_neighbours().
- */
+ * count_neighbours(). */
 static bool depends_on_others(const struct look *l)
 {
 	for (uint32_t i = 0; i < l->use_count; i++) {
@@ -246,10 +239,8 @@ static void collect(struct look *l)
 	}
 }
 
-/*
- * Returns true if a snapshot or other past state keeps an old extent of this
- * file that ends in [first_end, last_end].
- */
+/* Returns true if a snapshot or other past state keeps an old extent of this
+ * file that ends in [first_end, last_end]. */
 static bool has_undo(const struct look *l, uint64_t first_end,
 		     uint64_t last_end)
 {
@@ -260,11 +251,9 @@ static bool has_undo(const struct look *l, uint64_t first_end,
 	       saved.extent.end <= last_end;
 }
 
-/*
- * Plans a COMMAND_COMPACT, which moves only present extents. That command
+/* Plans a COMMAND_COMPACT, which moves only present extents. That command
  * cannot split or free an extent that a snapshot or other past state needs.
- * Returns false if the range has such an extent, or if kv has failed.
- */
+ * Returns false if the range has such an extent, or if kv has failed. */
 static bool judge_present(struct kv *kv, const struct waste_query *query,
 			  struct waste_plan *plan)
 {

@@ -1,7 +1,5 @@
-/*
- * Keeps a set of file ranges ("windows") for compaction, as a sorted array of
- * spans that neither overlap nor touch.
- */
+/* Keeps a set of file ranges ("windows") for compaction, as a sorted array of
+ * spans that neither overlap nor touch. */
 #include "storaged/core/compaction/window_set.h"
 
 #include <string.h>
@@ -24,21 +22,17 @@ static uint32_t index_of(const struct window_set *set, struct window_id at)
 	return low;
 }
 
-/*
- * Estimates the number of windows (aligned file ranges) between `from` and
+/* Estimates the number of windows (aligned file ranges) between `from` and
  * `to`. Each file in between counts as one window, because most files fit into
- * one.
- */
+ * one. */
 static uint64_t gap(struct window_id from, struct window_id to)
 {
 	return from.map == to.map ? to.number - from.number
 				  : to.map - from.map + to.number;
 }
 
-/*
- * If the set is full, joins the spans that are closest to each other. It frees
- * a quarter of the slots at once, so this work is rare.
- */
+/* If the set is full, joins the spans that are closest to each other. It frees
+ * a quarter of the slots at once, so this work is rare. */
 static void make_room(struct window_set *set)
 {
 	if (set->count < WINDOW_SET_SPANS_MAX)

@@ -1,5 +1,4 @@
-/*
- * A set of compaction windows. A window is an aligned range of a file that
+/* A set of compaction windows. A window is an aligned range of a file that
  * compaction examines as a unit (waste.h). The set may have windows of many
  * files, and stores them as sorted spans in fixed memory.
  *

@@ -1,7 +1,5 @@
-/*
- * Compares this node's checksums of the state (digests) with those of the other
- * nodes, newest first.
- */
+/* Compares this node's checksums of the state (digests) with those of the other
+ * nodes, newest first. */
 #include "storaged/core/copies/agreement.h"
 
 #include <string.h>
@@ -38,11 +36,9 @@ static const struct digest *find(const struct digests *digests,
 	return NULL;
 }
 
-/*
- * Returns a bit mask of the nodes that have the same checksum as `digest` for
+/* Returns a bit mask of the nodes that have the same checksum as `digest` for
  * the same log entry. If `equal` is false, returns the nodes that have a
- * different checksum for that entry.
- */
+ * different checksum for that entry. */
 static uint32_t nodes_with(const struct agreement_nodes *nodes,
 			   const struct digest *digest, bool equal)
 {
@@ -57,10 +53,8 @@ static uint32_t nodes_with(const struct agreement_nodes *nodes,
 	return set;
 }
 
-/*
- * Looks for a majority of nodes with equal digests at the log entry of `own`.
- * Returns those nodes as a bit mask, or 0 if there is no such majority.
- */
+/* Looks for a majority of nodes with equal digests at the log entry of `own`.
+ * Returns those nodes as a bit mask, or 0 if there is no such majority. */
 static uint32_t find_majority(const struct agreement_nodes *nodes,
 			      const struct digest *own)
 {

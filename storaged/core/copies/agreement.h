@@ -31,11 +31,9 @@ struct digests {
 	struct digest list[AGREEMENT_DIGESTS_MAX];
 };
 
-/*
- * Appends a digest. Digests with the same or a higher index are dropped first.
+/* Appends a digest. Digests with the same or a higher index are dropped first.
  * If the list is full, the oldest digest is dropped too. A digest of the empty
- * state (index 0) is not added.
- */
+ * state (index 0) is not added. */
 void agreement_core_add(struct digests *digests, const struct digest *digest);
 
 /* The members. A set of nodes is a bit mask, in which bit i stands for
@@ -45,10 +43,8 @@ struct agreement_nodes {
 	const struct digests *digests;
 	uint32_t count;
 	uint32_t self; /* this node's index in `digests` */
-	/*
-	 * The last log index at which a majority has confirmed this node's
-	 * state so far. Only later entries are compared.
-	 */
+	/* The last log index at which a majority has confirmed this node's
+	 * state so far. Only later entries are compared. */
 	uint64_t agreed_index;
 	bool (*is_majority)(const void *ctx, uint32_t set);
 	const void *ctx;
@@ -57,17 +53,13 @@ struct agreement_nodes {
 struct agreement_verdict {
 	/* The newest entry at which a majority had this node's digest. */
 	uint64_t agreed_index;
-	/*
-	 * The index of the newest log entry at which some node's state differs
+	/* The index of the newest log entry at which some node's state differs
 	 * from this node's. Only entries after agreed_index count. 0 if there
-	 * is no such entry.
-	 */
+	 * is no such entry. */
 	uint64_t differing_index;
 	uint32_t differing; /* bit mask of the nodes that differ */
-	/*
-	 * True if the nodes in `differing` are a majority, and agree with each
-	 * other.
-	 */
+	/* True if the nodes in `differing` are a majority, and agree with each
+	 * other. */
 	bool is_outvoted;
 };
 

@@ -1,7 +1,5 @@
-/*
- * Repairs a chunk from several damaged copies. It lists the different contents
- * that the copies have for each block, and tries their combinations.
- */
+/* Repairs a chunk from several damaged copies. It lists the different contents
+ * that the copies have for each block, and tries their combinations. */
 #include "storaged/core/copies/assemble.h"
 
 #include <stdlib.h>
@@ -18,10 +16,8 @@ struct block {
 	uint32_t chosen;
 };
 
-/*
- * Adds one copy's content of the block to the candidates. If another copy had
- * the same content, that candidate moves to the front, to be tried first.
- */
+/* Adds one copy's content of the block to the candidates. If another copy had
+ * the same content, that candidate moves to the front, to be tried first. */
 static void add_version(struct block *block, const uint8_t *version)
 {
 	for (uint32_t i = 0; i < block->version_count; i++) {

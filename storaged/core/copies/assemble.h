@@ -21,10 +21,8 @@ struct assemble {
 	uint32_t bytes;
 	/* A checksum for each block (common/blocksum.h); NULL if unknown. */
 	const uint32_t *block_sums;
-	/*
-	 * The damaged copies of the chunk. A copy may be shorter than the
-	 * chunk.
-	 */
+	/* The damaged copies of the chunk. A copy may be shorter than the
+	 * chunk. */
 	struct bytes copies[ASSEMBLE_COPIES_MAX];
 	uint32_t copy_count;
 	bool (*has_right_hash)(void *ctx, const uint8_t *data, uint32_t bytes);

@@ -1,7 +1,5 @@
-/*
- * In a cascade, each node passes a new chunk on to the next node. This file
- * orders the nodes, measures the transfer rate, and detects a slow link.
- */
+/* In a cascade, each node passes a new chunk on to the next node. This file
+ * orders the nodes, measures the transfer rate, and detects a slow link. */
 #include "storaged/core/copies/cascade.h"
 
 #include <sys/param.h>
@@ -12,29 +10,24 @@
 #define DIRECT_MAX_BYTES (256 * KIB)
 #define PROBE_NS	 (2 * NS_PER_SEC)
 #define PROBE_MAX_NS	 (128 * NS_PER_SEC)
-/*
- * Now and then a chunk takes another route, to compare the links' rates (a
+/* Now and then a chunk takes another route, to compare the links' rates (a
  * probe). At least this many chunks are sent between two probes. That limit
- * matters on a slow link, where so many chunks take longer than PROBE_NS.
- */
+ * matters on a slow link, where so many chunks take longer than PROBE_NS. */
 #define PROBE_GAP_CHUNKS 16u
 #define PACE_LIFE_NS	 (2 * PROBE_NS)
 #define RIVALS_NS	 (2 * NS_PER_SEC)
 /* Smaller transfers are not measured: their time shows mostly latency, or the
  * burst of a traffic shaper. */
 #define SAMPLE_MIN_BYTES (512 * KIB)
-/*
- * A node passes a chunk on in slices that take about this long to send. Longer
+/* A node passes a chunk on in slices that take about this long to send. Longer
  * slices would delay the chunk at each node; shorter ones would cost more
- * processor time.
- */
+ * processor time. */
 #define SLICE_MS	8
 #define SLICE_MIN_BYTES (32 * KIB)
 #define ASIDE_MIN_NS	NS_PER_SEC
 #define ASIDE_MAX_NS	(32 * NS_PER_SEC)
 #define PROVEN_CHUNKS	3u
-/*
- * A link counts as slow when it has made too little progress in MISSES_MAX
+/* A link counts as slow when it has made too little progress in MISSES_MAX
  * checks in a row. A check with far too little progress counts WIDE_FACTOR
  * times.
  *
@@ -45,11 +38,9 @@
  */
 #define MISSES_MAX  12u
 #define WIDE_FACTOR 3u
-/*
- * A link must reach this percentage of the best measured rate. The value is
+/* A link must reach this percentage of the best measured rate. The value is
  * below 50, because a healthy link gives only half the rate while two transfers
- * share it.
- */
+ * share it. */
 #define SLOW_PERCENT	    40
 #define FLOOR_BYTES_PER_SEC (384 * KIB)
 
@@ -83,10 +74,8 @@ void cascade_note_rival(struct cascade *cascade, uint64_t bytes, int64_t now_ns)
 		cascade->rivals_until_ns = now_ns + RIVALS_NS;
 }
 
-/*
- * Sorts by the distance from `self` on the ring of node ids. The unsigned
- * difference of two ids gives that order, because it wraps around.
- */
+/* Sorts by the distance from `self` on the ring of node ids. The unsigned
+ * difference of two ids gives that order, because it wraps around. */
 void cascade_sort(uint32_t self, struct cascade_route *route)
 {
 	for (uint32_t i = 1; i < route->count; i++) {
@@ -146,11 +135,9 @@ uint64_t cascade_slice_bytes(const struct cascade *cascade)
 	return MAX(bytes - bytes % SLICE_MIN_BYTES, SLICE_MIN_BYTES);
 }
 
-/*
- * Normally peers pass chunks on to each other. This takes a peer out of that
+/* Normally peers pass chunks on to each other. This takes a peer out of that
  * route for a while, so that it gets its chunks directly from the uploader. If
- * the peer fails again within a few chunks, that time doubles.
- */
+ * the peer fails again within a few chunks, that time doubles. */
 void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns)
 {
 	peer->credit_count = 0;
@@ -180,12 +167,10 @@ bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns)
 	return now_ns < peer->aside_until_ns;
 }
 
-/*
- * Each call is one check of the link. The link passes if it has delivered all
+/* Each call is one check of the link. The link passes if it has delivered all
  * bytes that were outstanding at the last check, or has reached SLOW_PERCENT of
  * the best measured rate. The function counts failed checks and not elapsed
- * time, because this node may have been paused.
- */
+ * time, because this node may have been paused. */
 bool cascade_hop_is_slow(struct cascade_hop *hop)
 {
 	const uint64_t rate = MAX(hop->pace_bytes_per_sec / 100 * SLOW_PERCENT,

@@ -28,25 +28,17 @@ struct cascade_route {
 	uint32_t count;
 };
 
-/*
- * The state of a node that sends new chunks to its peers. This struct,
- * cascade_peer and cascade_hop are initially all zero.
- */
+/* The state of a node that sends new chunks to its peers. This struct,
+ * cascade_peer and cascade_hop are initially all zero. */
 struct cascade {
-	/*
-	 * The "pace": the best recent rate to the first peer; 0 if not measured
-	 * yet.
-	 */
+	/* The "pace": the best recent rate to the first peer; 0 if not measured
+	 * yet. */
 	uint64_t pace_bytes_per_sec;
-	/*
-	 * Until this time, only a higher measured rate replaces
-	 * pace_bytes_per_sec.
-	 */
+	/* Until this time, only a higher measured rate replaces
+	 * pace_bytes_per_sec. */
 	int64_t pace_until_ns;
-	/*
-	 * When the next probe is due. A probe is a chunk whose route begins at
-	 * another peer than usual, to compare the rates.
-	 */
+	/* When the next probe is due. A probe is a chunk whose route begins at
+	 * another peer than usual, to compare the rates. */
 	int64_t probe_ns;
 	int64_t pause_ns; /* the present interval between probes */
 	/* the fewest chunks before the next probe */
@@ -58,27 +50,21 @@ struct cascade {
 struct cascade_peer {
 	int64_t aside_until_ns;
 	int64_t aside_ns;
-	/*
-	 * The number of chunks that have reached the peer through other peers
-	 * since it was last taken out of the route (set aside).
-	 */
+	/* The number of chunks that have reached the peer through other peers
+	 * since it was last taken out of the route (set aside). */
 	uint64_t credit_count;
 };
 
-/*
- * The sender's view of the transfer to the next node. sent, received, start and
- * goal are running totals of bytes.
- */
+/* The sender's view of the transfer to the next node. sent, received, start and
+ * goal are running totals of bytes. */
 struct cascade_hop {
 	uint64_t sent, received; /* the caller advances both */
 	uint64_t pace_bytes_per_sec;
 	/* The value of `received` at the last check, and the value that it
 	 * should have at the next check. */
 	uint64_t start, goal;
-	/*
-	 * The number of consecutive checks at which `received` was below
-	 * `goal`. A check that is far below counts several times.
-	 */
+	/* The number of consecutive checks at which `received` was below
+	 * `goal`. A check that is far below counts several times. */
 	uint32_t miss_count;
 };
 
@@ -87,11 +73,9 @@ struct cascade_hop {
 bool cascade_route_remove(struct cascade_route *route,
 			  const struct cascade_route *part);
 
-/*
- * Returns true if an upload of `bytes` should be passed on from peer to peer,
+/* Returns true if an upload of `bytes` should be passed on from peer to peer,
  * instead of being sent to each peer directly. direct_bytes is the size of the
- * other uploads that are being sent directly.
- */
+ * other uploads that are being sent directly. */
 bool cascade_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
 
 /* Call this when a chunk of another uploader arrives while this node is
@@ -99,10 +83,8 @@ bool cascade_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
 void cascade_note_rival(struct cascade *cascade, uint64_t bytes,
 			int64_t now_ns);
 
-/*
- * Sorts the peers in `route` by node id, beginning after `self` and wrapping
- * around.
- */
+/* Sorts the peers in `route` by node id, beginning after `self` and wrapping
+ * around. */
 void cascade_sort(uint32_t self, struct cascade_route *route);
 
 /* Sorts two or more peers of `self` into the order for the next chunk. `leader`
@@ -110,10 +92,8 @@ void cascade_sort(uint32_t self, struct cascade_route *route);
 void cascade_order(struct cascade *cascade, uint32_t self, uint32_t leader,
 		   struct cascade_route *route, int64_t now_ns);
 
-/*
- * Updates the measured rate with one sample: `bytes` of a chunk took took_ns to
- * reach the first peer of the route.
- */
+/* Updates the measured rate with one sample: `bytes` of a chunk took took_ns to
+ * reach the first peer of the route. */
 void cascade_measure(struct cascade *cascade, uint64_t bytes, int64_t took_ns,
 		     int64_t now_ns);
 
@@ -123,11 +103,9 @@ uint64_t cascade_slice_bytes(const struct cascade *cascade);
 void cascade_set_aside(struct cascade_peer *peer, int64_t now_ns);
 /* Notes that a chunk has reached the peer through a cascade. */
 void cascade_credit(struct cascade_peer *peer);
-/*
- * Returns true if the peer has lately received several chunks through other
+/* Returns true if the peer has lately received several chunks through other
  * peers. cascade_set_aside(), which takes a failing peer out of the route,
- * resets that count.
- */
+ * resets that count. */
 bool cascade_is_proven(const struct cascade_peer *peer);
 bool cascade_is_aside(const struct cascade_peer *peer, int64_t now_ns);
 

@@ -1,7 +1,5 @@
-/*
- * Counts the sound copies of chunks. Each node lists the chunks of which it has
- * no sound copy, and each such chunk is looked up in all lists.
- */
+/* Counts the sound copies of chunks. Each node lists the chunks of which it has
+ * no sound copy, and each such chunk is looked up in all lists. */
 #include "storaged/core/copies/copy_count.h"
 
 #include <string.h>
@@ -165,12 +163,10 @@ static uint32_t copies_elsewhere(const struct copy_count *copy_count,
 	return copies;
 }
 
-/*
- * Returns true if the node that is leaving may still be useful for repairing
+/* Returns true if the node that is leaving may still be useful for repairing
  * the chunk. Even a damaged copy is useful, because it may have the last sound
  * blocks. The result is false only if that node is reachable, and a repair has
- * failed anyway.
- */
+ * failed anyway. */
 static bool may_supply(const struct copy_count *copy_count, uint32_t leaving,
 		       uint64_t chunk)
 {
@@ -193,11 +189,9 @@ bool copy_count_is_last_copy(const struct copy_count *copy_count,
 	       copy_count->needs_nodes(copy_count->ctx, chunk);
 }
 
-/*
- * Returns true if the leaving node keeps a copy of every chunk in the object
+/* Returns true if the leaving node keeps a copy of every chunk in the object
  * store, and no other voter is known to do so. Such a node may leave only while
- * the object store is intact (N8).
- */
+ * the object store is intact (N8). */
 static bool is_last_keeper(const struct copy_count *copy_count,
 			   uint32_t leaving)
 {
@@ -261,20 +255,16 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 	}
 	j.removal.needed_copies =
 		answers && !is_unlinked ? voter_count / 2 + 1 : 1;
-	/*
-	 * A node that has no data, and no link to the leader, may always leave.
-	 * Its removal lowers no count of copies (E4d).
-	 */
+	/* A node that has no data, and no link to the leader, may always leave.
+	 * Its removal lowers no count of copies (E4d). */
 	if (answers && is_unlinked && is_empty) {
 		j.removal.verdict = COPY_COUNT_MAY_LEAVE;
 		return j.removal;
 	}
-	/*
-	 * Normally each chunk needs copies on a majority of the nodes. But
+	/* Normally each chunk needs copies on a majority of the nodes. But
 	 * there may be fewer data nodes than a majority. A witness or learner
 	 * may still leave then, because that removes no data node. It is enough
-	 * that each data node has a copy.
-	 */
+	 * that each data node has a copy. */
 	if (!is_a_copy && data_count > 0 &&
 	    data_count < j.removal.needed_copies)
 		j.removal.needed_copies = data_count;
@@ -286,10 +276,8 @@ copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
 		j.removal.complete_count >= j.removal.needed_copies &&
 		j.removal.short_count == 0;
 
-	/*
-	 * Wait while other nodes still check or repair their copies. If the
-	 * leaving node answers, it must stay as a source for those repairs.
-	 */
+	/* Wait while other nodes still check or repair their copies. If the
+	 * leaving node answers, it must stay as a source for those repairs. */
 	if (others_work && (answers || !is_enough))
 		j.removal.verdict = COPY_COUNT_WAIT;
 	else

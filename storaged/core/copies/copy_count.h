@@ -25,23 +25,17 @@ struct copy_count_list {
 struct copy_count_node {
 	uint32_t id;
 	bool is_voter;
-	/*
-	 * A witness is a member that normally keeps no file data. It never
-	 * counts as a copy, even of chunks that it has (N4).
-	 */
+	/* A witness is a member that normally keeps no file data. It never
+	 * counts as a copy, even of chunks that it has (N4). */
 	bool is_witness;
-	/*
-	 * True if the node keeps all chunks on its disk, even those that the
-	 * object store has.
-	 */
+	/* True if the node keeps all chunks on its disk, even those that the
+	 * object store has. */
 	bool keeps_all;
 	bool answers;
 	bool is_unlinked; /* the leader has no link to it, so it cannot catch up
 			   */
-	/*
-	 * True if the node has just reported that it has no database and no
-	 * chunks.
-	 */
+	/* True if the node has just reported that it has no database and no
+	 * chunks. */
 	bool is_empty;
 	bool is_working;  /* it is still reading or repairing its chunks */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
@@ -57,10 +51,8 @@ struct copy_count_node {
 struct copy_count {
 	struct copy_count_node nodes[COPY_COUNT_NODES_MAX];
 	uint32_t count;
-	/*
-	 * True if the cluster has an object store, and that store is
-	 * unreachable or lost.
-	 */
+	/* True if the cluster has an object store, and that store is
+	 * unreachable or lost. */
 	bool doubts_store;
 	/* Returns false for a chunk that is freed, or that the object store
 	 * has. */
@@ -75,18 +67,14 @@ uint32_t copy_count_full(const struct copy_count *copy_count);
 /* Returns false only if every data node confirms a copy of every chunk. */
 bool copy_count_has_doubts(const struct copy_count *copy_count);
 
-/*
- * Returns true if the node is known to have a sound copy of the chunk. Returns
+/* Returns true if the node is known to have a sound copy of the chunk. Returns
  * false if the node does not answer, lags behind the log, or has an incomplete
- * list of bad chunks.
- */
+ * list of bad chunks. */
 bool copy_count_confirms(const struct copy_count_node *node, uint64_t chunk);
 
-/*
- * Returns the number of confirmed copies of the chunk. A node that does not
+/* Returns the number of confirmed copies of the chunk. A node that does not
  * answer may still have the chunk. So the result is at least 1 until the chunk
- * is known to be lost.
- */
+ * is known to be lost. */
 uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
 
 /* Sets chunks[n] to the number of chunks that are in some bad-chunk list and
@@ -94,11 +82,9 @@ uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
 void copy_count_sum(const struct copy_count *copy_count,
 		    uint64_t chunks[COPY_COUNT_NODES_MAX + 1]);
 
-/*
- * Returns true if some node lists the chunk as bad, and only a node that does
+/* Returns true if some node lists the chunk as bad, and only a node that does
  * not answer could still supply it. Returns false for a chunk that is known to
- * be lost.
- */
+ * be lost. */
 bool copy_count_is_unreachable(const struct copy_count *copy_count,
 			       uint64_t chunk);
 bool copy_count_has_unreachable(const struct copy_count *copy_count);
@@ -112,30 +98,23 @@ enum copy_count_verdict {
 
 struct copy_count_removal {
 	enum copy_count_verdict verdict;
-	/*
-	 * How many copies each chunk must have on the remaining voters. It is a
+	/* How many copies each chunk must have on the remaining voters. It is a
 	 * majority of those voters. It is 1 if the leaving node does not
 	 * answer, or has no link to the leader. Only nodes that keep file data
-	 * count as copies.
-	 */
+	 * count as copies. */
 	uint32_t needed_copies;
 	uint32_t answer_count; /* other voting data nodes that answer */
-	/*
-	 * How many of the nodes in answer_count know all of their bad chunks.
+	/* How many of the nodes in answer_count know all of their bad chunks.
 	 */
 	uint32_t complete_count;
-	/*
-	 * Number of chunks with fewer than needed_copies on the remaining
-	 * nodes.
-	 */
+	/* Number of chunks with fewer than needed_copies on the remaining
+	 * nodes. */
 	uint64_t short_count;
 	/* Number of chunks with no copy on the remaining nodes. */
 	uint64_t last_count;
-	/*
-	 * True if the node must stay because the object store is unreachable or
+	/* True if the node must stay because the object store is unreachable or
 	 * lost. The leaving node may then have the last copy of the uploaded
-	 * data.
-	 */
+	 * data. */
 	bool needs_store;
 };
 

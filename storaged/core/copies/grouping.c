@@ -1,7 +1,5 @@
-/*
- * Groups writes so that they share one disk sync. A group is synced when it is
- * full, when a program waits for one of its writes, or after a time limit.
- */
+/* Groups writes so that they share one disk sync. A group is synced when it is
+ * full, when a program waits for one of its writes, or after a time limit. */
 #include "storaged/core/copies/grouping.h"
 
 #include <stddef.h>
@@ -26,11 +24,9 @@ static bool is_ready(const struct grouped_write *writes,
 	return true;
 }
 
-/*
- * Returns true if syncing this write ends a program's wait. That is so if the
+/* Returns true if syncing this write ends a program's wait. That is so if the
  * program waits for this write, and not also for a later write to the same
- * file.
- */
+ * file. */
 static bool ends_wait(const struct grouped_write *write)
 {
 	if (!write->is_awaited)

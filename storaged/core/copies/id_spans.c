@@ -1,7 +1,5 @@
-/*
- * Keeps a set of chunk ids as a sorted array of ranges that neither overlap nor
- * touch.
- */
+/* Keeps a set of chunk ids as a sorted array of ranges that neither overlap nor
+ * touch. */
 #include "storaged/core/copies/id_spans.h"
 
 #include <string.h>

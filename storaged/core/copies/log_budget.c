@@ -1,8 +1,6 @@
-/*
- * Limits the rate at which this node adds bytes to the log, with a token
+/* Limits the rate at which this node adds bytes to the log, with a token
  * bucket. The "debt" is the bytes sent beyond that rate. It is measured as the
- * time that the allowed rate needs to send them.
- */
+ * time that the allowed rate needs to send them. */
 #include "storaged/core/copies/log_budget.h"
 
 #include <sys/param.h>
@@ -17,8 +15,7 @@
 #define SCARCE_FOR_NS	     (3600 * NS_PER_SEC)
 #define SCARCE_BYTES_PER_SEC (8 * MIB)
 
-/*
- * Limits for the file data in one log entry while the node sends more than its
+/* Limits for the file data in one log entry while the node sends more than its
  * allowed rate (is in debt). Larger writes are stored as chunks, outside the
  * log.
  *
@@ -44,12 +41,10 @@ static int64_t debt_ns(const struct log_budget *budget)
 			 budget->bytes_per_sec);
 }
 
-/*
- * Returns the highest value that the debt may reach. The debt is the time
+/* Returns the highest value that the debt may reach. The debt is the time
  * needed, at the allowed rate, for the bytes that were sent beyond that rate.
  * Commands are delayed only by a debt above BURST_NS, and so only if
- * slows_writers is set.
- */
+ * slows_writers is set. */
 static int64_t debt_max_ns(const struct log_budget *budget)
 {
 	return BURST_NS + (budget->slows_writers ? LOG_BUDGET_DELAY_MAX_NS : 0);
@@ -64,12 +59,10 @@ void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
 	budget->debt_bytes -=
 		MIN(bytes_in(budget, passed_ns), budget->debt_bytes);
 	budget->paid_raw_ns = now_raw_ns;
-	/*
-	 * The debt is the bytes sent beyond the allowed rate. At a lower rate,
+	/* The debt is the bytes sent beyond the allowed rate. At a lower rate,
 	 * these bytes would take longer to pay off, and commands would be
 	 * delayed. So when the rate falls, the debt is reduced to take the same
-	 * time as at the old rate.
-	 */
+	 * time as at the old rate. */
 	const int64_t owed_ns = debt_ns(budget);
 	const bool falls = bytes_per_sec < budget->bytes_per_sec;
 

@@ -1,5 +1,4 @@
-/*
- * Keeps this node from adding to the log faster than a witness can receive it
+/* Keeps this node from adding to the log faster than a witness can receive it
  * (STORAGE.md N10). A witness is a member that gets the log, but normally no
  * chunks. The leader computes the allowed rate.
  *
@@ -24,10 +23,8 @@ struct log_budget {
 	bool slows_writers;
 	uint64_t debt_bytes;
 	int64_t paid_raw_ns;
-	/*
-	 * The last time at which this node's writes to the log were at most
-	 * slightly ahead of the allowed rate.
-	 */
+	/* The last time at which this node's writes to the log were at most
+	 * slightly ahead of the allowed rate. */
 	int64_t ample_raw_ns;
 	int64_t scarce_until_raw_ns;
 };
@@ -41,14 +38,11 @@ void log_budget_update(struct log_budget *budget, uint64_t bytes_per_sec,
  * now. */
 uint64_t log_budget_inline_bytes(const struct log_budget *budget);
 
-/*
- * Charges a command with data_bytes of file data against the allowed rate.
- * Returns how long the command should wait, in nanoseconds.
- */
+/* Charges a command with data_bytes of file data against the allowed rate.
+ * Returns how long the command should wait, in nanoseconds. */
 int64_t log_budget_spend(struct log_budget *budget, uint64_t data_bytes);
 
-/*
- * Returns true if the log lacks bandwidth for a long time. That is so if the
+/* Returns true if the log lacks bandwidth for a long time. That is so if the
  * allowed rate is low, and this node has recently exceeded it for a while. The
  * leader would have raised the rate by then if it could.
  *

@@ -1,5 +1,4 @@
-/*
- * Decides up to which size the data of a synced write travels inside the Raft
+/* Decides up to which size the data of a synced write travels inside the Raft
  * log, instead of being stored as chunks first.
  *
  * Using the log saves one disk sync. But the leader must send the data to each
@@ -17,10 +16,8 @@ struct log_limit {
 	uint64_t bytes;	       /* the limit for the data of one write */
 	uint64_t flying_bytes; /* data of the writes that have not ended */
 	int64_t commit_ns; /* duration of the latest commit of a short entry */
-	/*
-	 * A score that rises with each entry that took too long for its size,
-	 * and falls with each other entry.
-	 */
+	/* A score that rises with each entry that took too long for its size,
+	 * and falls with each other entry. */
 	uint32_t lateness;
 };
 

@@ -1,7 +1,5 @@
-/*
- * Decides when a scrub begins its next pass over all data, and how fast it
- * reads.
- */
+/* Decides when a scrub begins its next pass over all data, and how fast it
+ * reads. */
 #include "storaged/core/copies/pass.h"
 
 #include "common/check.h"
@@ -23,10 +21,8 @@ static void begin(struct pass *pass, enum pass_state state, int64_t wall_ns)
 bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 	       int64_t wall_ns)
 {
-	/*
-	 * Reset an end date that is unset or in the future, as after a step of
-	 * the clock. A future date would postpone every pass until then.
-	 */
+	/* Reset an end date that is unset or in the future, as after a step of
+	 * the clock. A future date would postpone every pass until then. */
 	if (pass->ended_wall_ns == 0 || pass->ended_wall_ns > wall_ns)
 		pass->ended_wall_ns = wall_ns;
 	if (pass->state != PASS_IDLE || limits->interval_ns == 0 ||
@@ -57,11 +53,9 @@ int64_t pass_wait_ns(const struct pass *pass, int64_t raw_ns)
 	return pass->next_raw_ns > raw_ns ? pass->next_raw_ns - raw_ns : 0;
 }
 
-/*
- * Returns the bytes per second that a pass of the scrub must read to finish in
+/* Returns the bytes per second that a pass of the scrub must read to finish in
  * time. The deadline is one interval after the previous pass ended. The pass
- * aims to finish after 90 % of that interval.
- */
+ * aims to finish after 90 % of that interval. */
 static double needed_per_sec(const struct pass *pass,
 			     const struct pass_limits *limits, int64_t wall_ns)
 {
@@ -109,11 +103,9 @@ void pass_end(struct pass *pass, const struct pass_limits *limits,
 	pass->last_took_ns = wall_ns > pass->began_wall_ns
 				     ? wall_ns - pass->began_wall_ns
 				     : 0;
-	/*
-	 * If a pass took longer than an interval, as after a long downtime, its
+	/* If a pass took longer than an interval, as after a long downtime, its
 	 * early results are already old. So record an earlier end, one interval
-	 * after the start. That makes the next pass due sooner.
-	 */
+	 * after the start. That makes the next pass due sooner. */
 	if (limits->interval_ns != 0 && pass->began_wall_ns != 0 &&
 	    pass->last_took_ns > limits->interval_ns)
 		pass->ended_wall_ns = pass->began_wall_ns + limits->interval_ns;

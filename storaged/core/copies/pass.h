@@ -53,16 +53,12 @@ struct pass {
 bool pass_tick(struct pass *pass, const struct pass_limits *limits,
 	       int64_t wall_ns);
 
-/*
- * Begins a pass without a rate limit ("hurried") from the start of the data,
- * unless such a pass is running. Returns true if it began one.
- */
+/* Begins a pass without a rate limit ("hurried") from the start of the data,
+ * unless such a pass is running. Returns true if it began one. */
 bool pass_hurry(struct pass *pass, int64_t wall_ns);
 
-/*
- * Restarts the pass at the start of the data, because its findings so far are
- * invalid. A pass without a rate limit (PASS_HURRIED) stays in that state.
- */
+/* Restarts the pass at the start of the data, because its findings so far are
+ * invalid. A pass without a rate limit (PASS_HURRIED) stays in that state. */
 void pass_begin_again(struct pass *pass, int64_t wall_ns);
 
 /* Returns how long the next read must wait, or 0 if it may begin now. */
@@ -76,10 +72,8 @@ void pass_spend(struct pass *pass, const struct pass_limits *limits,
 void pass_end(struct pass *pass, const struct pass_limits *limits,
 	      int64_t wall_ns);
 
-/*
- * Returns the time since the last pass ended. If none has ended yet, returns
- * the time since the first pass_tick().
- */
+/* Returns the time since the last pass ended. If none has ended yet, returns
+ * the time since the first pass_tick(). */
 int64_t pass_age_ns(const struct pass *pass, int64_t wall_ns);
 bool pass_is_overdue(const struct pass *pass, const struct pass_limits *limits,
 		     int64_t wall_ns);

@@ -1,15 +1,12 @@
-/*
- * Chooses how a write's data reaches the disks of the nodes. The first
+/* Chooses how a write's data reaches the disks of the nodes. The first
  * condition that is true decides; the table in STORAGE.md has the same order.
  */
 #include "storaged/core/copies/write_way.h"
 
-/*
- * Returns true if a large write may travel in the Raft log. With inline_max =
+/* Returns true if a large write may travel in the Raft log. With inline_max =
  * 0, the administrator keeps all file data out of the log. A cluster with a
  * witness keeps large data out too, because the witness receives the whole log
- * but should get no file data.
- */
+ * but should get no file data. */
 static bool fits_log(const struct write_facts *write)
 {
 	return write->knows_slices && write->inline_max_bytes > 0 &&

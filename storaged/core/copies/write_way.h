@@ -17,11 +17,9 @@ enum write_way {
 	WRITE_WAY_CHUNK,
 	/* Like CHUNK, but a group of writes shares one sync. */
 	WRITE_WAY_STAGED,
-	/*
-	 * Like WRITE_WAY_STAGED, for data that is small enough for a log entry.
+	/* Like WRITE_WAY_STAGED, for data that is small enough for a log entry.
 	 * A witness is a member that receives only the log. The data is kept
-	 * out of the log because a witness could not receive it fast enough.
-	 */
+	 * out of the log because a witness could not receive it fast enough. */
 	WRITE_WAY_DIVERTED,
 	/* A majority stores the data, and the client gets a receipt. A later
 	 * request of the client makes the entry that names the data. */
@@ -30,10 +28,8 @@ enum write_way {
 
 struct write_facts {
 	uint64_t bytes; /* size of the write's data */
-	/*
-	 * True if the client only wants the data stored, and a receipt for it.
-	 * No log entry is made yet.
-	 */
+	/* True if the client only wants the data stored, and a receipt for it.
+	 * No log entry is made yet. */
 	bool is_deposit;
 	bool is_synced; /* a program waits until the data is durable */
 	/* The write is part of a stream of writes that share their syncs. */
@@ -41,11 +37,9 @@ struct write_facts {
 
 	/* The option storage.inline_max. Data up to this size is "small". */
 	uint64_t inline_max_bytes;
-	/*
-	 * A witness is a member that gets only the log. This is the most data
+	/* A witness is a member that gets only the log. This is the most data
 	 * that a log entry may carry now, so that a slow witness keeps up
-	 * (log_budget.h); UINT64_MAX if there is no such limit.
-	 */
+	 * (log_budget.h); UINT64_MAX if there is no such limit. */
 	uint64_t witness_bytes;
 	/* The largest write that the log carries fast enough now, by the
 	 * measured times of earlier writes (log_limit.h). */
@@ -53,10 +47,8 @@ struct write_facts {
 	/* The disks of a majority have room for data that comes by the log. */
 	bool has_room;
 	bool has_witness; /* a member of the cluster is a witness */
-	/*
-	 * The cluster's format version allows this command to carry its data
-	 * with a hash for each 64 KiB (WRITE_WAY_SLICES).
-	 */
+	/* The cluster's format version allows this command to carry its data
+	 * with a hash for each 64 KiB (WRITE_WAY_SLICES). */
 	bool knows_slices;
 };
 

@@ -18,11 +18,9 @@
 #define JOURNAL_PART_BITS 10
 #define JOURNAL_WHOLE	  ((1u << JOURNAL_PART_BITS) - 1)
 
-/*
- * Returns a position: a number that orders changes, made of the log index and
+/* Returns a position: a number that orders changes, made of the log index and
  * `part`. If one log entry makes several changes, `part` numbers them from 1.
- * Part 0 stands for the whole entry, and sorts after all its changes.
- */
+ * Part 0 stands for the whole entry, and sorts after all its changes. */
 static inline uint64_t journal_position(uint64_t index, uint32_t part)
 {
 	return index << JOURNAL_PART_BITS | (part ? part : JOURNAL_WHOLE);
@@ -45,18 +43,14 @@ enum journal_kind {
 	JOURNAL_REMOVE = 2, /* dir, name */
 	/* dir, name, to_dir, to_name; `other` is the replaced inode */
 	JOURNAL_MOVE = 3,
-	/*
-	 * Two names were swapped. It uses the fields of JOURNAL_MOVE; `other`
-	 * is the inode that moves the opposite way.
-	 */
+	/* Two names were swapped. It uses the fields of JOURNAL_MOVE; `other`
+	 * is the inode that moves the opposite way. */
 	JOURNAL_EXCHANGE = 4,
 	JOURNAL_MODIFY = 5,
 	JOURNAL_ATTRIB = 6,
-	/*
-	 * This record reports no change. It saves the mode, uid, gid and ACL
+	/* This record reports no change. It saves the mode, uid, gid and ACL
 	 * that a directory had until this point, for permission checks of older
-	 * records. The ACL is stored where other records have the name.
-	 */
+	 * records. The ACL is stored where other records have the name. */
 	JOURNAL_RIGHTS = 100,
 };
 
@@ -104,17 +98,13 @@ void journal_begin(struct journal *journal, uint64_t after, uint64_t last);
 void journal_add(struct journal *journal, const struct journal_record *record,
 		 struct bytes name, struct bytes to_name);
 
-/*
- * Returns the position (see journal_position()) after which the journal has
- * every change. Older records may have been dropped.
- */
+/* Returns the position (see journal_position()) after which the journal has
+ * every change. Older records may have been dropped. */
 uint64_t journal_floor(const struct journal *journal);
 uint64_t journal_index(const struct journal *journal);
 
-/*
- * Returns a counter that rises whenever journal_align() moves the journal's
- * end. Record numbers that were obtained before such a move are invalid.
- */
+/* Returns a counter that rises whenever journal_align() moves the journal's
+ * end. Record numbers that were obtained before such a move are invalid. */
 uint64_t journal_generation(const struct journal *journal);
 
 /* Returns the number of the first record after a position. Records have

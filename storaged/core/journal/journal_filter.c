@@ -1,8 +1,6 @@
-/*
- * Selects the records of the change journal that one watching client may see.
+/* Selects the records of the change journal that one watching client may see.
  * It finds each change's path by climbing from the changed name to the watched
- * directory.
- */
+ * directory. */
 #include "storaged/core/journal/journal_filter.h"
 
 #include "storaged/core/auth/acl.h"
@@ -10,11 +8,9 @@
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/auth/permissions.h"
 
-/*
- * The most steps in the index of names (nameindex.h) that the search for a
+/* The most steps in the index of names (nameindex.h) that the search for a
  * changed file's path may take. Without a limit, a file with thousands of hard
- * links deep in the tree would take too long.
- */
+ * links deep in the tree would take too long. */
 #define STEPS_MAX (4u * 1024 * 1024)
 
 static int compare_names(struct bytes a, struct bytes b)
@@ -68,12 +64,10 @@ static bool was_allowed(const struct journal_filter *sight, uint64_t dir,
 	       allows(sight, &acl, &inode, wanted);
 }
 
-/*
- * Returns the parent that `dir` had just before the change at this journal
+/* Returns the parent that `dir` had just before the change at this journal
  * position, or 0 if it is unknown. sight->index knows every directory that was
  * moved or removed since then. For any other directory, the present parent is
- * right.
- */
+ * right. */
 static uint64_t parent_at(const struct journal_filter *sight, uint64_t dir,
 			  uint64_t position)
 {
@@ -128,11 +122,9 @@ static bool was_named(const struct journal_filter *sight, uint64_t dir,
 	       now.ino == dir;
 }
 
-/*
- * A remote client may see only its export, a directory that is given by a path.
+/* A remote client may see only its export, a directory that is given by a path.
  * Returns true if sight->root had that path just before the change at this
- * journal position. Compares name by name, from the end of the path.
- */
+ * journal position. Compares name by name, from the end of the path. */
 static bool was_exported(const struct journal_filter *sight, uint64_t position)
 {
 	const uint8_t *path = (const uint8_t *)sight->root_path;
@@ -165,8 +157,7 @@ void journal_filter_confine(const struct journal_filter *sight,
 	    (was_inside(sight, change->dir, change->position) &&
 	     was_inside(sight, change->to_dir, change->position)))
 		return;
-	/*
-	 * The rename crosses the border of the client's exported directory, so
+	/* The rename crosses the border of the client's exported directory, so
 	 * the client sees only one of the two names. If the rename puts an
 	 * inode at that name, report a creation; otherwise report a removal. If
 	 * that name is the watched directory itself, always report a removal.

@@ -16,18 +16,14 @@
 #include "storaged/core/auth/export.h"
 #include "storaged/core/journal/nameindex.h"
 
-/*
- * A change is not reported if it lies more than this many levels below the
- * watched directory.
- */
+/* A change is not reported if it lies more than this many levels below the
+ * watched directory. */
 #define JOURNAL_FILTER_LEVELS_MAX 2048u
 
 struct journal_filter {
 	struct kv *kv;
-	/*
-	 * The index of past names. nameindex_cover() must have completed for
-	 * `dir` and `name`.
-	 */
+	/* The index of past names. nameindex_cover() must have completed for
+	 * `dir` and `name`. */
 	struct nameindex *index;
 	const struct command_user *user;
 	uint64_t dir;
@@ -35,17 +31,13 @@ struct journal_filter {
 	 * tree. */
 	struct bytes name;
 
-	/*
-	 * The root inode and the path of the directory that a remote client may
-	 * use (its export); 0 and NULL for other clients.
-	 */
+	/* The root inode and the path of the directory that a remote client may
+	 * use (its export); 0 and NULL for other clients. */
 	uint64_t root;
 	const char *root_path;
-	/*
-	 * For a remote client, the users that it may act as; otherwise NULL. If
+	/* For a remote client, the users that it may act as; otherwise NULL. If
 	 * it is set, an access is allowed if any of these users has the
-	 * permission.
-	 */
+	 * permission. */
 	const struct export_users *users;
 };
 
@@ -67,11 +59,9 @@ bool journal_filter_see(const struct journal_filter *sight,
 			struct journal_filter_path *path,
 			struct journal_filter_path *to);
 
-/*
- * Turns a rename into or out of a remote client's export (the directory that it
+/* Turns a rename into or out of a remote client's export (the directory that it
  * may use) into a creation or a removal. `change` is a copy, without the names,
- * of a record that journal_filter_see() has accepted.
- */
+ * of a record that journal_filter_see() has accepted. */
 void journal_filter_confine(const struct journal_filter *sight,
 			    struct journal_record *change,
 			    struct journal_filter_path *path,

@@ -8,8 +8,7 @@ _Static_assert(COMMAND_PARTS_MAX < JOURNAL_WHOLE, "a part fits a position");
 
 static const struct bytes no_name;
 
-/*
- * Returns true for a rename that leaves a whiteout (RENAME_WHITEOUT). The
+/* Returns true for a rename that leaves a whiteout (RENAME_WHITEOUT). The
  * journal gets two records for it: the move, and the creation of the whiteout.
  */
 static bool leaves_whiteout(const struct command *command)
@@ -28,8 +27,7 @@ static struct journal_record record_of(const struct apply *a,
 	return (struct journal_record){
 		.position =
 			journal_position(a->index, has_parts ? a->part + 1 : 0),
-		/*
-		 * Use the log entry's time, not a->file_ns. In a batch,
+		/* Use the log entry's time, not a->file_ns. In a batch,
 		 * a->file_ns is the time that the client gave this one change.
 		 */
 		.ts_ns = filetime_at(a->meta.filetime, a->ts_ns, a->ts_ns),

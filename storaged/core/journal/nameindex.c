@@ -1,5 +1,4 @@
-/*
- * An index from inodes to their past and present names, for clients that watch
+/* An index from inodes to their past and present names, for clients that watch
  * for changes. It is a hash table of facts about inodes, and a stack of
  * directories that must still be listed.
  *
@@ -19,10 +18,8 @@
 
 #define BYTES_PER_BUCKET 512u
 #define MALLOC_BYTES	 16u /* overhead of an allocation */
-/*
- * For each journal record that is read, this many hash buckets are cleared of
- * outdated facts.
- */
+/* For each journal record that is read, this many hash buckets are cleared of
+ * outdated facts. */
 #define SWEPT_PER_RECORD 4u
 #define STEPS_PER_CALL	 4096u
 #define FOR_EVER	 UINT64_MAX
@@ -36,10 +33,8 @@ struct fact {
 	uint64_t ino;
 	uint64_t from;
 	uint64_t until;
-	/*
-	 * FACT_NAME: the directory that has the name. FACT_RIGHTS: the number
-	 * of the journal record with the old permissions.
-	 */
+	/* FACT_NAME: the directory that has the name. FACT_RIGHTS: the number
+	 * of the journal record with the old permissions. */
 	uint64_t value;
 	uint8_t kind;
 	uint8_t name_bytes;
@@ -60,11 +55,9 @@ struct nameindex {
 	size_t bucket_count;
 	size_t next_swept;
 	struct listing *listings;
-	/*
-	 * The watched directory whose tree is being read into the index. It is
+	/* The watched directory whose tree is being read into the index. It is
 	 * 0 if `listings` has only directories that were queued because of a
-	 * rename.
-	 */
+	 * rename. */
 	uint64_t listed_for;
 	size_t bytes;
 	size_t bytes_max;
@@ -72,10 +65,8 @@ struct nameindex {
 	bool overflowed;
 	/* The value of `bytes` when nameindex_cover() last completed. */
 	size_t complete_bytes;
-	/*
-	 * The root directory of a watched tree that did not fit into bytes_max,
-	 * or 0. The next nameindex_cover() for that directory returns LIMIT.
-	 */
+	/* The root directory of a watched tree that did not fit into bytes_max,
+	 * or 0. The next nameindex_cover() for that directory returns LIMIT. */
 	uint64_t refused;
 	uint64_t steps;
 	/* The value of `steps` at which the present nameindex_cover() stops. */
@@ -92,10 +83,8 @@ static struct fact **bucket_of(struct nameindex *index, uint64_t ino)
 	return &index->buckets[treehash_inode(ino) % index->bucket_count];
 }
 
-/*
- * Returns the first fact of this kind about `ino` in the hash chain that begins
- * at `fact`, or NULL.
- */
+/* Returns the first fact of this kind about `ino` in the hash chain that begins
+ * at `fact`, or NULL. */
 static struct fact *search(struct nameindex *index, struct fact *fact,
 			   enum fact_kind kind, uint64_t ino)
 {
@@ -162,11 +151,9 @@ static void sweep(struct nameindex *index, size_t buckets, uint64_t position)
 	}
 }
 
-/*
- * Finds or adds the fact that the inode has this name now. If the index does
+/* Finds or adds the fact that the inode has this name now. If the index does
  * not know the name yet, the name was made before the journal's first record.
- * The new fact is therefore valid from the journal's start.
- */
+ * The new fact is therefore valid from the journal's start. */
 static struct fact *learn_name(struct nameindex *index, uint64_t ino,
 			       uint64_t dir, struct bytes name)
 {
@@ -242,11 +229,9 @@ static bool take_listed(void *ctx, const struct query_name *name)
 	return may_go_on(lister->index);
 }
 
-/*
- * Reads the queued directories into the index, until the limit of work for this
+/* Reads the queued directories into the index, until the limit of work for this
  * call is reached. Returns true if no directory is left. A removed directory is
- * skipped, because the journal has its names.
- */
+ * skipped, because the journal has its names. */
 static bool list_some(struct nameindex *index, struct kv *kv)
 {
 	for (; index->listings && may_go_on(index); index->steps++) {
@@ -345,11 +330,9 @@ static void start_over(struct nameindex *index)
 	index->overflowed = false;
 }
 
-/*
- * Does a limited amount of the work to index the names below `dir`. Returns
+/* Does a limited amount of the work to index the names below `dir`. Returns
  * true when the index is complete. Only one watched tree is listed at a time,
- * so that a lack of memory can be blamed on that tree.
- */
+ * so that a lack of memory can be blamed on that tree. */
 static bool cover_some(struct nameindex *index, struct kv *kv, uint64_t dir,
 		       struct bytes name)
 {
@@ -384,12 +367,10 @@ enum rfs_err nameindex_cover(struct nameindex *index, struct kv *kv,
 
 	if (covered)
 		index->complete_bytes = index->bytes;
-	/*
-	 * The index is out of memory, and will be emptied. Refuse the tree that
+	/* The index is out of memory, and will be emptied. Refuse the tree that
 	 * was being listed only if at least half of the memory was available
 	 * for it. Otherwise the cause may be trees that nobody watches any
-	 * more.
-	 */
+	 * more. */
 	if (index->overflowed && index->complete_bytes < index->bytes_max / 2)
 		index->refused = index->listed_for ? index->listed_for : dir;
 	if (index->overflowed || kv->failed)

@@ -1,5 +1,4 @@
-/*
- * An in-memory index of the names that an inode had at a position of the change
+/* An in-memory index of the names that an inode had at a position of the change
  * journal, and of the permissions that a directory had there.
  *
  * The replicated state leads only from names to inodes. This index leads back,
@@ -38,10 +37,8 @@ RFS_MUST_USE enum rfs_err nameindex_cover(struct nameindex *index,
 struct nameindex_name {
 	uint64_t dir;
 	struct bytes name;
-	/*
-	 * Where nameindex_next() continues; set it to NULL before the first
-	 * call.
-	 */
+	/* Where nameindex_next() continues; set it to NULL before the first
+	 * call. */
 	const void *cursor;
 };
 
@@ -50,10 +47,8 @@ struct nameindex_name {
 bool nameindex_next(struct nameindex *index, uint64_t ino, uint64_t position,
 		    struct nameindex_name *name);
 
-/*
- * Returns the JOURNAL_RIGHTS record with the permissions that `dir` had at this
- * journal position. Returns NULL if its permissions have not changed since.
- */
+/* Returns the JOURNAL_RIGHTS record with the permissions that `dir` had at this
+ * journal position. Returns NULL if its permissions have not changed since. */
 const struct journal_record *nameindex_rights(struct nameindex *index,
 					      uint64_t dir, uint64_t position);
 

@@ -1,14 +1,10 @@
-/*
- * Decides whether a checkpoint waits for the pending uploads to the object
+/* Decides whether a checkpoint waits for the pending uploads to the object
  * store. It counts the uploaded bytes, and weighs failed uploads against
- * successful ones.
- */
+ * successful ones. */
 #include "storaged/core/objects/backlog_wait.h"
 
-/*
- * Uploads count as failing at this value of failure_score. It is more than 3,
- * because a single broken link fails all three uploads that are under way.
- */
+/* Uploads count as failing at this value of failure_score. It is more than 3,
+ * because a single broken link fails all three uploads that are under way. */
 #define SCORE_FAILING 4u
 #define SCORE_MAX     7u
 
@@ -29,11 +25,9 @@ bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes)
 {
 	const bool is_large = backlog_bytes > BACKLOG_WAIT_CARRIED_BYTES;
 	const bool is_failing = wait->failure_score >= SCORE_FAILING;
-	/*
-	 * The checkpoint waits until round_bytes have been uploaded. But
+	/* The checkpoint waits until round_bytes have been uploaded. But
 	 * deleted files leave the queue without an upload. So lower that goal
-	 * to what can still be reached.
-	 */
+	 * to what can still be reached. */
 	const uint64_t possible_bytes = wait->uploaded_bytes + backlog_bytes;
 
 	if (wait->round_bytes > possible_bytes)

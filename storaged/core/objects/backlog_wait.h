@@ -1,5 +1,4 @@
-/*
- * Decides how long the upload of a checkpoint waits for the "backlog": the
+/* Decides how long the upload of a checkpoint waits for the "backlog": the
  * chunks that are not yet in the object store.
  *
  * A checkpoint includes all chunks of the backlog, so those chunks cross the
@@ -19,21 +18,15 @@
 
 #include "common/units.h"
 
-/*
- * A checkpoint does not wait if at most this many bytes of chunks still need to
- * be uploaded.
- */
+/* A checkpoint does not wait if at most this many bytes of chunks still need to
+ * be uploaded. */
 #define BACKLOG_WAIT_CARRIED_BYTES (4 * MIB)
 
-/*
- * The state of the wait. It is all zero initially, after an outage, and on a
- * follower.
- */
+/* The state of the wait. It is all zero initially, after an outage, and on a
+ * follower. */
 struct backlog_wait {
-	/*
-	 * Bytes that waited for upload when the present round of waiting began;
-	 * 0 if no round is running.
-	 */
+	/* Bytes that waited for upload when the present round of waiting began;
+	 * 0 if no round is running. */
 	uint64_t round_bytes;
 	uint64_t uploaded_bytes; /* bytes uploaded in this round */
 	uint32_t failed_rounds;
@@ -49,12 +42,10 @@ void backlog_wait_note_failed(struct backlog_wait *wait);
  * wait, or false if it should begin now. */
 bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes);
 
-/*
- * A checkpoint normally waits for the uploads of chunks, but begins at once if
+/* A checkpoint normally waits for the uploads of chunks, but begins at once if
  * those keep failing. Returns true if the checkpoint began for that reason, and
  * the uploads now work again. The caller should then abandon the checkpoint and
- * wait again, which is cheaper than finishing it.
- */
+ * wait again, which is cheaper than finishing it. */
 bool backlog_wait_resumes(const struct backlog_wait *wait);
 
 #endif

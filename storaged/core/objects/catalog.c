@@ -1,8 +1,6 @@
-/*
- * Reads and writes the catalog: the records of which chunks are in which
+/* Reads and writes the catalog: the records of which chunks are in which
  * objects of the object store. Also keeps the catalog's indexes and totals up
- * to date.
- */
+ * to date. */
 #include "storaged/core/objects/catalog.h"
 
 #include <string.h>

@@ -26,14 +26,11 @@
 enum catalog_mode {
 	CATALOG_OFF = 0,
 	CATALOG_ON = 1,
-	/*
-	 * The object store is being turned off: all nodes download all chunks.
+	/* The object store is being turned off: all nodes download all chunks.
 	 */
 	CATALOG_RETURNING = 2,
-	/*
-	 * The last step of turning the object store off: the objects are
-	 * deleted.
-	 */
+	/* The last step of turning the object store off: the objects are
+	 * deleted. */
 	CATALOG_EMPTYING = 3,
 };
 
@@ -42,54 +39,40 @@ struct catalog_node {
 	/* A hash that identifies the node's disk and host; 0 until the node
 	 * reports it. */
 	uint64_t home;
-	/*
-	 * The log index of the state that a backup on this node reads; 0 if
+	/* The log index of the state that a backup on this node reads; 0 if
 	 * there is no backup. The objects of that state are kept until the
-	 * log's timestamps reach pin_until_ns.
-	 */
+	 * log's timestamps reach pin_until_ns. */
 	uint64_t pin_index;
 	int64_t pin_until_ns;
 	/* In CATALOG_RETURNING: the node has every chunk on its disk. */
 	bool has_returned;
 };
 
-/*
- * The main record of the catalog: the mode, owner and totals of the object
- * store. All zero while the object store is off, except for mode_index.
- */
+/* The main record of the catalog: the mode, owner and totals of the object
+ * store. All zero while the object store is off, except for mode_index. */
 struct catalog {
 	enum catalog_mode mode;
 	uint64_t mode_index; /* log index of the entry that set the mode */
-	/*
-	 * `generation` identifies the folder of the bucket into which new
+	/* `generation` identifies the folder of the bucket into which new
 	 * objects go. `lineage` is the random id of the cluster that may delete
-	 * objects in that folder.
-	 */
+	 * objects in that folder. */
 	uint64_t generation;
 	uint64_t lineage;
-	/*
-	 * This cluster has taken over the objects with ids below this one. It
+	/* This cluster has taken over the objects with ids below this one. It
 	 * may delete them even if they are in another folder (generation) of
-	 * the bucket.
-	 */
+	 * the bucket. */
 	uint64_t adopted_below;
-	/*
-	 * The log index at which this cluster last moved to a new folder of the
+	/* The log index at which this cluster last moved to a new folder of the
 	 * bucket. The objects from before that move belong to another cluster.
-	 * 0 if no objects belong to another cluster.
-	 */
+	 * 0 if no objects belong to another cluster. */
 	uint64_t forked_index;
-	/*
-	 * The progress of CATALOG_OP_SCAN, which queues the existing chunks for
+	/* The progress of CATALOG_OP_SCAN, which queues the existing chunks for
 	 * upload. Chunks with lower ids are done; UINT64_MAX means that all
 	 * are. In the mode CATALOG_EMPTYING, the scan goes through the objects
-	 * instead, and this is the id of the last one that is done.
-	 */
+	 * instead, and this is the id of the last one that is done. */
 	uint64_t scanned_below;
-	/*
-	 * No checkpoint or backup needs a state before this log index. So
-	 * objects that became unused up to this index may be deleted.
-	 */
+	/* No checkpoint or backup needs a state before this log index. So
+	 * objects that became unused up to this index may be deleted. */
 	uint64_t horizon;
 	/* Total size of the chunks that are in use and in the object store. */
 	uint64_t stored_bytes;
@@ -104,16 +87,12 @@ enum catalog_kind { CATALOG_DATA = 0, CATALOG_CHECKPOINT = 1 };
 enum catalog_life { CATALOG_OPEN = 0, CATALOG_STORED = 1, CATALOG_DEAD = 2 };
 
 struct catalog_object {
-	/*
-	 * The object's id: the log index of the OBJECT_OP_BEGIN that announced
-	 * the object.
-	 */
+	/* The object's id: the log index of the OBJECT_OP_BEGIN that announced
+	 * the object. */
 	uint64_t id;
 	uint64_t generation;
-	/*
-	 * A random part of the object's name. It keeps a copy of this cluster
-	 * from using the same names.
-	 */
+	/* A random part of the object's name. It keeps a copy of this cluster
+	 * from using the same names. */
 	uint64_t salt;
 	enum catalog_kind kind;
 	enum catalog_life life;
@@ -147,19 +126,15 @@ RFS_MUST_USE enum rfs_err catalog_load(struct kv *kv, struct catalog *catalog);
 /* Returns NOENT if no object has this id. */
 RFS_MUST_USE enum rfs_err catalog_object(struct kv *kv, uint64_t id,
 					 struct catalog_object *object);
-/*
- * Finds the object that holds a chunk, and the chunk's offset in it. Returns
- * NOENT if the chunk is in no object.
- */
+/* Finds the object that holds a chunk, and the chunk's offset in it. Returns
+ * NOENT if the chunk is in no object. */
 RFS_MUST_USE enum rfs_err catalog_find(struct kv *kv, uint64_t chunk,
 				       struct catalog_place *place,
 				       struct catalog_object *object);
 
-/*
- * Returns true if the object store is on and has a sound copy of the chunk, so
+/* Returns true if the object store is on and has a sound copy of the chunk, so
  * that this node need not keep it. The answer may be wrong if `kv` lags behind
- * the log.
- */
+ * the log. */
 bool catalog_may_evict(struct kv *kv, uint64_t chunk);
 
 /* Each of these iterators replaces its last argument with the next item; start
@@ -182,10 +157,8 @@ void catalog_load_pass(struct kv *kv, struct pass *pass);
 struct bytes catalog_encode_pass(const struct pass *pass,
 				 uint8_t image[CATALOG_PASS_BYTES]);
 
-/*
- * The checkpoints that are completely uploaded to the cluster's present folder
- * (generation) of the bucket; all zero if there are none.
- */
+/* The checkpoints that are completely uploaded to the cluster's present folder
+ * (generation) of the bucket; all zero if there are none. */
 struct catalog_checkpoints {
 	uint32_t count;
 	struct catalog_object oldest, newest;
@@ -193,17 +166,14 @@ struct catalog_checkpoints {
 struct catalog_checkpoints catalog_checkpoints(struct kv *kv,
 					       const struct catalog *catalog);
 
-/*
- * `dead` is an object that the present state no longer uses. Returns true if
+/* `dead` is an object that the present state no longer uses. Returns true if
  * the object must still be kept. That is so if one of its chunks is still in
  * use, and an uploaded checkpoint expects that chunk in this object. Such an
  * object must not be deleted, even when a full bucket makes the cluster delete
- * objects early.
- */
+ * objects early. */
 bool catalog_is_needed(struct kv *kv, const struct catalog_object *dead);
 
-/*
- * The position of catalog_names_lost_object() in its search, so that it does
+/* The position of catalog_names_lost_object() in its search, so that it does
  * not read the same records again. Initially all zero.
  *
  * That function looks for a damaged object that the newest checkpoint may still
@@ -216,10 +186,8 @@ struct catalog_loss_search {
 	struct catalog_object last;
 };
 
-/*
- * Returns true once the search has found a damaged object that the newest
- * checkpoint may still need. One call reads at most `count` records.
- */
+/* Returns true once the search has found a damaged object that the newest
+ * checkpoint may still need. One call reads at most `count` records. */
 bool catalog_names_lost_object(struct kv *kv, const struct catalog *catalog,
 			       struct catalog_loss_search *search,
 			       uint32_t count);
@@ -243,24 +211,18 @@ void catalog_change(struct kv *kv, struct catalog *catalog,
 		    const struct catalog_object *object);
 void catalog_set_place(struct kv *kv, uint64_t chunk,
 		       const struct catalog_place *place);
-/*
- * Erases an object's list of chunks, and the records that locate chunks in that
- * object.
- */
+/* Erases an object's list of chunks, and the records that locate chunks in that
+ * object. */
 void catalog_erase_contents(struct kv *kv, uint64_t id);
 void catalog_save_contents(struct kv *kv, uint64_t id, struct bytes contents);
-/*
- * Saves the progress of the scrub of objects, as catalog_encode_pass() encoded
+/* Saves the progress of the scrub of objects, as catalog_encode_pass() encoded
  * it. Returns INVALID if the image is malformed, and STALE if the state already
- * records later progress.
- */
+ * records later progress. */
 RFS_MUST_USE enum rfs_err catalog_save_pass(struct kv *kv, struct bytes image);
 void catalog_erase_pass(struct kv *kv);
 void catalog_set_waiting(struct kv *kv, uint64_t chunk, bool waits);
-/*
- * Subtracts `bytes` from the object's bytes in use. When none are left, the
- * object becomes CATALOG_DEAD, and can later be deleted.
- */
+/* Subtracts `bytes` from the object's bytes in use. When none are left, the
+ * object becomes CATALOG_DEAD, and can later be deleted. */
 void catalog_shrink(struct apply *a, struct catalog *catalog,
 		    const struct catalog_object *object, uint64_t bytes);
 

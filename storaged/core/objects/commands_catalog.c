@@ -1,8 +1,6 @@
-/*
- * Builds and applies COMMAND_CATALOG. It turns the object store on and off,
+/* Builds and applies COMMAND_CATALOG. It turns the object store on and off,
  * records which cluster owns the objects, and decides which unused objects may
- * be deleted.
- */
+ * be deleted. */
 #include "storaged/core/objects/commands.h"
 
 #include <string.h>
@@ -131,12 +129,10 @@ static bool is_listed(struct bytes ids, uint32_t id)
 	return false;
 }
 
-/*
- * Finds or makes the slot of command->node; returns NULL if there is no room.
+/* Finds or makes the slot of command->node; returns NULL if there is no room.
  * If the table is full, it reuses the slot of a node that is no longer a
  * member. It takes the lowest such id, which is the oldest, because node ids
- * only grow.
- */
+ * only grow. */
 static struct catalog_node *slot_for(struct catalog *catalog,
 				     const struct command *command)
 {
@@ -245,10 +241,8 @@ static enum rfs_err turn_off(struct apply *a, struct catalog *catalog)
 		return RFS_ERR_BUSY;
 	set_mode(a, catalog, empties ? CATALOG_EMPTYING : CATALOG_RETURNING);
 	if (empties)
-		/*
-		 * The scan in the mode CATALOG_EMPTYING goes through object
-		 * ids, and not chunk ids. So it starts again at 0.
-		 */
+		/* The scan in the mode CATALOG_EMPTYING goes through object
+		 * ids, and not chunk ids. So it starts again at 0. */
 		catalog->scanned_below = 0;
 	return RFS_ERR_OK;
 }
@@ -329,11 +323,9 @@ static enum rfs_err change_owner(struct apply *a, struct catalog *catalog)
 
 /* --- the horizon --- */
 
-/*
- * Marks surplus checkpoints for deletion; they can be deleted at once. Returns
+/* Marks surplus checkpoints for deletion; they can be deleted at once. Returns
  * the highest allowed value for catalog->horizon, the log index up to which
- * other unused objects may be deleted.
- */
+ * other unused objects may be deleted. */
 static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
 				 enum catalog_op op, uint32_t count)
 {
@@ -347,8 +339,7 @@ static uint64_t drop_checkpoints(struct apply *a, struct catalog *catalog,
 	while (catalog_next_in(a->kv, CATALOG_SET_CHECKPOINTS, &each)) {
 		const bool is_own = each.generation == catalog->generation;
 
-		/*
-		 * After the cluster has moved to a new folder (generation) of
+		/* After the cluster has moved to a new folder (generation) of
 		 * the bucket, its only checkpoint may be in the old folder.
 		 * That checkpoint stays until the new folder has a checkpoint.
 		 */

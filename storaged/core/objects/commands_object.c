@@ -1,7 +1,5 @@
-/*
- * Builds and applies COMMAND_OBJECT, which records each step of one object in
- * the object store, from before its upload until after its deletion.
- */
+/* Builds and applies COMMAND_OBJECT, which records each step of one object in
+ * the object store, from before its upload until after its deletion. */
 #include "storaged/core/objects/commands.h"
 
 #include "storaged/core/query.h"

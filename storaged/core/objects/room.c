@@ -1,30 +1,22 @@
-/*
- * Decides from a disk's free space when a node evicts chunks that the object
- * store has, and when writers must wait for uploads.
- */
+/* Decides from a disk's free space when a node evicts chunks that the object
+ * store has, and when writers must wait for uploads. */
 #include "storaged/core/objects/room.h"
 
 #include <sys/param.h>
 
-/*
- * A "margin" is 1/MARGIN_SHARE of the disk's size, not counting its reserved
+/* A "margin" is 1/MARGIN_SHARE of the disk's size, not counting its reserved
  * space. Writers wait when free space is below the reserve plus one margin.
- * Eviction of uploaded chunks begins below the reserve plus two margins.
- */
+ * Eviction of uploaded chunks begins below the reserve plus two margins. */
 #define MARGIN_SHARE	 8u
 #define MARGIN_MAX_BYTES (1024 * MIB)
-/*
- * Writers do not wait for uploads if fewer bytes than this are waiting to be
- * uploaded. Something else fills the disk then.
- */
+/* Writers do not wait for uploads if fewer bytes than this are waiting to be
+ * uploaded. Something else fills the disk then. */
 #define BACKLOG_BYTES (32 * MIB)
-/*
- * While uploads to the object store stall, writers are slowed down by two
+/* While uploads to the object store stall, writers are slowed down by two
  * limits. They must take at least LAST_MARGIN_SEC seconds to fill the last free
  * space above the disk's reserve (one margin, see MARGIN_SHARE). They may also
  * write at most STALLED_RATE bytes a second, because a full disk is noticed
- * only once a second.
- */
+ * only once a second. */
 #define LAST_MARGIN_SEC 8u
 #define STALLED_RATE	(16 * MIB)
 

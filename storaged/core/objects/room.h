@@ -34,21 +34,16 @@ struct room {
 	uint64_t waiting_bytes; /* the cluster's data that awaits its upload */
 	uint64_t cached_bytes;
 	uint64_t cached_max_bytes;
-	/*
-	 * The last time of progress in freeing space: an object was uploaded,
+	/* The last time of progress in freeing space: an object was uploaded,
 	 * or a chunk was evicted. While space is not short, it keeps advancing.
 	 */
 	int64_t moved_raw_ns;
-	/*
-	 * While uploads stall, writes are spaced out. This is the earliest time
-	 * for the next write.
-	 */
+	/* While uploads stall, writes are spaced out. This is the earliest time
+	 * for the next write. */
 	int64_t next_write_raw_ns;
-	/*
-	 * Id of the newest object whose upload began before uploads stalled.
+	/* Id of the newest object whose upload began before uploads stalled.
 	 * Writers may wait for the upload of this object, but not for later
-	 * ones.
-	 */
+	 * ones. */
 	uint64_t awaited_object;
 	/* awaited_object or an older object is being uploaded */
 	bool awaits_upload;
@@ -62,19 +57,15 @@ enum room_answer {
 
 /* Returns how many bytes of cached chunks must be evicted. */
 uint64_t room_excess_bytes(const struct room *room);
-/*
- * Returns true if the disk has space to spare for optional data, such as cached
- * copies of chunks in the object store.
- */
+/* Returns true if the disk has space to spare for optional data, such as cached
+ * copies of chunks in the object store. */
 bool room_is_ample(const struct room *room);
 /* Returns true if space is short, and uploads or evictions can free some. */
 bool room_is_crowded(const struct room *room);
-/*
- * Updates awaits_upload. `oldest` and `newest` are the ids of the oldest and
+/* Updates awaits_upload. `oldest` and `newest` are the ids of the oldest and
  * newest object being uploaded, or 0 if there is no upload. An upload is
  * ignored if it begins after the uploads have stalled. Otherwise writers would
- * wait for ever, because refused uploads are retried without end.
- */
+ * wait for ever, because refused uploads are retried without end. */
 void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
 		       int64_t now_raw_ns);
 /* Decides whether `bytes` of new data may be written to this disk now. */

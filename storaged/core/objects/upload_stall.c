@@ -1,7 +1,5 @@
-/*
- * Timers for a leader whose uploads to the object store fail: when to retry,
- * when the bucket counts as full, and when to hand the leadership over.
- */
+/* Timers for a leader whose uploads to the object store fail: when to retry,
+ * when the bucket counts as full, and when to hand the leadership over. */
 #include "storaged/core/objects/upload_stall.h"
 
 #include <sys/param.h>
@@ -11,10 +9,8 @@
 void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
 			   int64_t now_raw_ns)
 {
-	/*
-	 * A failure during the pause does not lengthen it. So attempts that
-	 * began together count as one.
-	 */
+	/* A failure during the pause does not lengthen it. So attempts that
+	 * began together count as one. */
 	if (now_raw_ns < backoff->until_raw_ns)
 		return;
 	backoff->pause_ns = MIN(MAX(2 * backoff->pause_ns, NS_PER_SEC), max_ns);
@@ -75,11 +71,9 @@ bool upload_stall_hear(struct upload_stall *stall, uint32_t node,
 		stall->heir = node;
 		return false;
 	}
-	/*
-	 * Ask another node next time. Do so even if this node can upload and
+	/* Ask another node next time. Do so even if this node can upload and
 	 * was chosen as the next leader, because raftd may refuse to hand the
-	 * leadership to it.
-	 */
+	 * leadership to it. */
 	stall->turn++;
 	stall->heir = 0;
 	if (can_upload)

@@ -18,10 +18,8 @@ struct upload_stall_backoff {
 	int64_t until_raw_ns;
 };
 
-/*
- * Reports that an upload has failed. The pause before the next attempt doubles,
- * from one second up to max_ns.
- */
+/* Reports that an upload has failed. The pause before the next attempt doubles,
+ * from one second up to max_ns. */
 void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
 			   int64_t now_raw_ns);
 
@@ -29,11 +27,9 @@ void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
 
 #define UPLOAD_STALL_FULL_MAX_NS (300 * NS_PER_SEC)
 
-/*
- * Describes a series of checkpoint uploads that the object store refused,
+/* Describes a series of checkpoint uploads that the object store refused,
  * although it served reads. The fields are the times of the first and the last
- * refusal.
- */
+ * refusal. */
 struct upload_stall_refusals {
 	int64_t first_raw_ns, last_raw_ns;
 };
@@ -41,13 +37,11 @@ struct upload_stall_refusals {
 void upload_stall_note_refusal(struct upload_stall_refusals *refusals,
 			       int64_t now_raw_ns);
 
-/*
- * Returns true if the bucket counts as full. Two conditions must hold. The
+/* Returns true if the bucket counts as full. Two conditions must hold. The
  * refusals have lasted for two checkpoint intervals, or for
  * UPLOAD_STALL_FULL_MAX_NS. And the newest stored checkpoint is so old that
  * newer ones would normally have replaced it. age_ns is that checkpoint's age,
- * or -1 if there is no checkpoint.
- */
+ * or -1 if there is no checkpoint. */
 bool upload_stall_is_full(const struct upload_stall_refusals *refusals,
 			  int64_t age_ns, int64_t interval_ns);
 
@@ -65,10 +59,8 @@ bool upload_stall_is_full(const struct upload_stall_refusals *refusals,
 
 struct upload_stall {
 	uint32_t turn; /* counts up; it selects the node to ask */
-	/*
-	 * The node that has said once that it can upload, or 0. It must say so
-	 * again before it is made leader.
-	 */
+	/* The node that has said once that it can upload, or 0. It must say so
+	 * again before it is made leader. */
 	uint32_t heir;
 	/* The earliest time to ask a node; 0 while uploads do not stall. */
 	int64_t ask_raw_ns;

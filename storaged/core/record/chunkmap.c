@@ -16,11 +16,9 @@
 #include "storaged/core/record/deferred.h"
 
 #define CHUNK_IMAGE_BYTES (8u + COMMAND_HASH_BYTES)
-/*
- * The size of the count `kept` at the end of a chunk's record. It counts the
+/* The size of the count `kept` at the end of a chunk's record. It counts the
  * old extents, kept for past states, that use the chunk. The count is stored
- * only if it is not 0.
- */
+ * only if it is not 0. */
 #define KEPT_BYTES 4u
 /* Pass this as `to` to map_cut() to remove all extents of a file. */
 #define WHOLE_MAP (UINT64_MAX - 1)
@@ -390,13 +388,11 @@ static void extent_move(struct apply *a, uint64_t map,
 	extent_note(a, new_map, extent, 0);
 }
 
-/*
- * A remap is a change of a file's extents that is done in steps. This function
+/* A remap is a change of a file's extents that is done in steps. This function
  * does one step of a remap that moves extents to lower offsets (shift > 0). It
  * removes one obsolete extent. If none is left, it moves the first remaining
  * extent to its final offset, and advances remap->from past that extent.
- * Returns false if no extent is left to move.
- */
+ * Returns false if no extent is left to move. */
 static bool step_down(struct apply *a, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -417,12 +413,10 @@ static bool step_down(struct apply *a, struct inode *inode)
 	return remap->from < remap->to;
 }
 
-/*
- * The file has an unfinished change of its extents (a remap), and other
+/* The file has an unfinished change of its extents (a remap), and other
  * commands must wait to change that range. This function shrinks the range: it
  * advances remap->from to the first extent that must still be removed or moved.
- * So a file can grow again soon after a truncation.
- */
+ * So a file can grow again soon after a truncation. */
 static void pass_hole(struct kv *kv, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -464,11 +458,9 @@ static bool find_last(struct kv *kv, uint64_t map, uint64_t from, uint64_t to,
 	return found;
 }
 
-/*
- * Does one step of an unfinished move of extents to higher offsets (a remap
+/* Does one step of an unfinished move of extents to higher offsets (a remap
  * with shift < 0): moves the last extent. Going from the end avoids collisions
- * with other extents. Returns false if no extent is left.
- */
+ * with other extents. Returns false if no extent is left. */
 static bool step_up(struct apply *a, struct inode *inode)
 {
 	struct inode_remap *remap = &inode->remap;
@@ -484,8 +476,7 @@ static bool step_up(struct apply *a, struct inode *inode)
 
 static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
 {
-	/*
-	 * Split the extent that crosses the start of the moved range. Do so in
+	/* Split the extent that crosses the start of the moved range. Do so in
 	 * every call, because compaction may have joined the two halves again.
 	 */
 	if (inode->remap.shift < 0)
@@ -500,10 +491,8 @@ static void remap_some(struct apply *a, struct inode *inode, uint32_t limit)
 	pass_hole(a->kv, inode);
 }
 
-/*
- * If the inode has an unfinished change of extents (a remap), queues it for
- * later log entries. Call it after the command has made its changes.
- */
+/* If the inode has an unfinished change of extents (a remap), queues it for
+ * later log entries. Call it after the command has made its changes. */
 static void remap_later(struct apply *a, struct inode *inode)
 {
 	uint8_t image[8];
@@ -546,13 +535,11 @@ void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 	deferred_del(a->kv, &a->meta, DEFERRED_REMAP, map);
 }
 
-/*
- * Makes [from, to) of the file a hole. Returns the offset in the extent map at
+/* Makes [from, to) of the file a hole. Returns the offset in the extent map at
  * which the caller must put new data for `from`. Normally that is `from`. If
  * there are too many extents to remove at once, it is an offset beyond the end
  * of any file, and later log entries move the data into place. The caller must
- * call remap_later() afterwards.
- */
+ * call remap_later() afterwards. */
 static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 		      uint64_t to)
 {
@@ -564,11 +551,9 @@ static uint64_t clear(struct apply *a, struct inode *inode, uint64_t from,
 		map_cut(a, inode->map, from, to, limit, &done);
 	if (done)
 		return from;
-	/*
-	 * An inode can have only one unfinished change of its extents (a
+	/* An inode can have only one unfinished change of its extents (a
 	 * remap), and it cannot have one here. Otherwise chunkmap_may_change()
-	 * would have made this command wait.
-	 */
+	 * would have made this command wait. */
 	if (inode->remap.to)
 		kv_corrupt(a->kv);
 	inode->remap = (struct inode_remap){from, to, INODE_REMAP_ASIDE};
@@ -626,8 +611,7 @@ static enum rfs_err piece_check(struct apply *a,
 	enum rfs_err err = chunkmap_chunk(a->kv, piece->chunk, &record);
 
 	if (err == RFS_ERR_NOENT) {
-		/*
-		 * The members have changed since this chunk id was handed out.
+		/* The members have changed since this chunk id was handed out.
 		 * The nodes that stored the chunk may no longer be a majority.
 		 */
 		if (piece->chunk < a->meta.stale_below)
@@ -666,10 +650,8 @@ static void piece_take(struct apply *a, const struct command_piece *piece)
 	chunk_make(a, piece->chunk, piece->bytes, piece->sha256);
 }
 
-/*
- * Returns the chunk id for data inside the log entry. It has the top bit set,
- * and consists of the log index and the command's number in its batch.
- */
+/* Returns the chunk id for data inside the log entry. It has the top bit set,
+ * and consists of the log index and the command's number in its batch. */
 static uint64_t inline_chunk(const struct apply *a)
 {
 	return MACHINE_CHUNK_INLINE | a->index << 8 | a->part;
@@ -849,8 +831,7 @@ static void range_place(struct apply *a, uint64_t map,
 			next->chunk_offset = 0;
 		}
 		next->end = MIN(end, next->start + step - next->chunk_offset);
-		/*
-		 * Each extent needs a reference to its chunk. chunkmap_take()
+		/* Each extent needs a reference to its chunk. chunkmap_take()
 		 * has already added the reference for the chunk's first extent.
 		 */
 		if (next->chunk_offset > 0)
@@ -916,12 +897,10 @@ static void take_over(struct apply *a, uint64_t map, uint64_t from,
 	}
 }
 
-/*
- * Moves all extents from the offset `from` on, so that the data at `from` is
+/* Moves all extents from the offset `from` on, so that the data at `from` is
  * then at `to`. It does all the work in one log entry. Only entries from before
  * COMMAND_ADOPT_BOUNDS do this; later ones spread the work over several
- * entries.
- */
+ * entries. */
 static enum rfs_err move_at_once(struct apply *a, struct inode *inode,
 				 uint64_t from, uint64_t to)
 {
@@ -951,12 +930,10 @@ enum rfs_err chunkmap_move(struct apply *a, struct inode *inode, uint64_t from,
 		return move_at_once(a, inode, from, to);
 	if (inode->remap.to)
 		return wait_for_remap(a, inode);
-	/*
-	 * Record the range in which extents must still move. For a move to
+	/* Record the range in which extents must still move. For a move to
 	 * lower offsets (a collapse), the range has no upper end. The reason is
 	 * that a write anywhere after `to` could meet extents that have not
-	 * moved yet.
-	 */
+	 * moved yet. */
 	if (to < from)
 		inode->remap = (struct inode_remap){to, INODE_SIZE_MAX, shift};
 	else

@@ -20,13 +20,11 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/query.h"
 
-/*
- * These limit how many extents of deleted files one log entry removes.
+/* These limit how many extents of deleted files one log entry removes.
  * DISCARD_MAX applies to a file that the entry itself deletes. The other two
  * apply to files that earlier entries have deleted. An entry with a command
  * uses REAP_BUSY, and an entry without one uses REAP_IDLE. Removing an extent
- * takes about 30 us if its chunk's record is not cached.
- */
+ * takes about 30 us if its chunk's record is not cached. */
 #define CHUNKMAP_DISCARD_MAX 64u
 #define CHUNKMAP_REAP_BUSY   32u
 #define CHUNKMAP_REAP_IDLE   512u
@@ -36,23 +34,17 @@
 #define CHUNKMAP_CHANGE_MAX 512u
 #define CHUNKMAP_COPY_MAX   512u
 
-/*
- * The most existing extents that all ranges of one WRITE_RANGES may overlap
- * together.
- */
+/* The most existing extents that all ranges of one WRITE_RANGES may overlap
+ * together. */
 #define CHUNKMAP_SCATTER_MAX (3u * COMMAND_RANGES_MAX)
 
-/*
- * The most extents that inserting or collapsing a range may move, in a cluster
+/* The most extents that inserting or collapsing a range may move, in a cluster
  * that has not yet applied COMMAND_ADOPT_BOUNDS. Such a cluster cannot spread
- * the work over several log entries, and moves all extents at once.
- */
+ * the work over several log entries, and moves all extents at once. */
 #define CHUNKMAP_MOVE_MAX 32768u
 
-/*
- * One extent: the bytes [start, end) of a file are in `chunk`, from
- * chunk_offset on.
- */
+/* One extent: the bytes [start, end) of a file are in `chunk`, from
+ * chunk_offset on. */
 struct chunkmap_extent {
 	uint64_t start;
 	uint64_t end;
@@ -60,31 +52,25 @@ struct chunkmap_extent {
 	uint32_t chunk_offset;
 };
 
-/*
- * Checks that [from, to) may be overwritten now; this changes nothing. An inode
+/* Checks that [from, to) may be overwritten now; this changes nothing. An inode
  * can have one unfinished large change of its extents, a "remap". Returns HELD
  * if the command must wait for that remap: either the ranges overlap, or the
- * command would need a remap of its own.
- */
+ * command would need a remap of its own. */
 RFS_MUST_USE enum rfs_err chunkmap_may_change(struct apply *a,
 					      const struct inode *inode,
 					      uint64_t from, uint64_t to);
 
-/*
- * Checks that chunkmap_punch() may make [from, to) a hole now. Returns HELD if
+/* Checks that chunkmap_punch() may make [from, to) a hole now. Returns HELD if
  * the command must wait for an unfinished change of the file's extents. A hole
- * that touches an unfinished hole is joined to it, and need not wait.
- */
+ * that touches an unfinished hole is joined to it, and need not wait. */
 RFS_MUST_USE enum rfs_err chunkmap_may_punch(struct apply *a,
 					     const struct inode *inode,
 					     uint64_t from, uint64_t to);
 
-/*
- * Checks that the command may use the chunks that it names; this changes
+/* Checks that the command may use the chunks that it names; this changes
  * nothing. A new chunk needs an unused id from a range that a node was given
  * and that is still valid; otherwise returns BUSY. Returns INVALID if a chunk
- * is already in use with another hash or length.
- */
+ * is already in use with another hash or length. */
 RFS_MUST_USE enum rfs_err chunkmap_check(struct apply *a);
 
 /* Write the command's content at `offset` in the inode's map, replacing what
@@ -92,21 +78,17 @@ RFS_MUST_USE enum rfs_err chunkmap_check(struct apply *a);
  * the size, and does not save the inode. */
 void chunkmap_write(struct apply *a, struct inode *inode, uint64_t offset);
 
-/*
- * Checks that the ranges of a WRITE_RANGES command may be written now; this
+/* Checks that the ranges of a WRITE_RANGES command may be written now; this
  * changes nothing. *covered_bytes gets the amount of existing data that they
  * replace. Returns HELD if the command must wait (see chunkmap_may_change()).
- * Returns LIMIT if the ranges touch more than CHUNKMAP_SCATTER_MAX extents.
- */
+ * Returns LIMIT if the ranges touch more than CHUNKMAP_SCATTER_MAX extents. */
 RFS_MUST_USE enum rfs_err chunkmap_may_scatter(struct apply *a,
 					       const struct inode *inode,
 					       uint64_t *covered_bytes);
 
-/*
- * Writes the command's data to the ranges that the command lists, replacing
+/* Writes the command's data to the ranges that the command lists, replacing
  * what was there. It leaves no work for later entries. Like chunkmap_write(),
- * it updates allocated_bytes but not the size, and does not save the inode.
- */
+ * it updates allocated_bytes but not the size, and does not save the inode. */
 void chunkmap_scatter(struct apply *a, struct inode *inode);
 
 /* Replace the file's whole content with the command's. chunkmap_check() must
@@ -139,8 +121,7 @@ struct chunkmap_range {
 void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
 		   struct inode *inode, uint64_t offset);
 
-/*
- * Moves the content that begins at `from` so that it begins at `to`. A move
+/* Moves the content that begins at `from` so that it begins at `to`. A move
  * down removes the content in between. Updates allocated_bytes, and does not
  * save the inode.
  *
@@ -157,22 +138,18 @@ void chunkmap_discard(struct apply *a, const struct inode *inode);
 /* Remove at most `limit` extents of a deleted map. Call it once per entry. */
 void chunkmap_reap(struct apply *a, uint32_t limit);
 
-/*
- * These continue an unfinished change of a file's extents (a remap), for at
+/* These continue an unfinished change of a file's extents (a remap), for at
  * most `limit` extents. chunkmap_remap() takes a file, and does nothing if the
  * file has no remap. chunkmap_reap_remap() takes a queued item of the kind
- * DEFERRED_REMAP.
- */
+ * DEFERRED_REMAP. */
 void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit);
 void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 			 uint32_t limit);
 
-/*
- * These add or drop a reference to the chunk from an undo record, which keeps
+/* These add or drop a reference to the chunk from an undo record, which keeps
  * an old extent for snapshots. The chunk stays while such a record exists, even
  * if no file uses it. chunkmap_keep() requires that a file still uses the
- * chunk. chunkmap_release() returns true if the chunk is still in use.
- */
+ * chunk. chunkmap_release() returns true if the chunk is still in use. */
 void chunkmap_keep(struct kv *kv, uint64_t chunk);
 bool chunkmap_release(struct apply *a, uint64_t chunk);
 
@@ -193,10 +170,8 @@ RFS_MUST_USE enum rfs_err chunkmap_seek(struct kv *kv, uint64_t map,
 RFS_MUST_USE enum rfs_err chunkmap_next(struct kv *kv, uint64_t map,
 					struct chunkmap_extent *extent);
 
-/*
- * Finds the first extent of *map that ends after `offset`. If there is none,
- * finds the first extent of the next extent map, and sets *map to that map.
- */
+/* Finds the first extent of *map that ends after `offset`. If there is none,
+ * finds the first extent of the next extent map, and sets *map to that map. */
 RFS_MUST_USE enum rfs_err chunkmap_seek_any(struct kv *kv, uint64_t *map,
 					    uint64_t offset,
 					    struct chunkmap_extent *extent);

@@ -1,7 +1,5 @@
-/*
- * Stores the items of work that log entries leave to later entries. The keys
- * sort the items by kind.
- */
+/* Stores the items of work that log entries leave to later entries. The keys
+ * sort the items by kind. */
 #include "storaged/core/record/deferred.h"
 
 #include "storaged/core/record/keys.h"

@@ -20,25 +20,19 @@
 /* The kind is the top byte of the number in the key. The values are stored and
  * never change. */
 enum deferred_kind {
-	/*
-	 * A deleted file's extent map, whose extents must be removed.
-	 * chunkmap.c deletes these items itself.
-	 */
+	/* A deleted file's extent map, whose extents must be removed.
+	 * chunkmap.c deletes these items itself. */
 	DEFERRED_MAP = 0,
 	/* A directory whose entries must still be counted for a quota. */
 	DEFERRED_DIR = 1,
 	/* A user whose files must still be counted for a quota. */
 	DEFERRED_USER = 2,
 	DEFERRED_SESSION = 3, /* an ended session that still holds files open */
-	/*
-	 * The following kinds exist only after COMMAND_ADOPT_BOUNDS, which
-	 * limits the work of one log entry (bounds.h).
-	 */
-	/*
-	 * The extent map of a file in which extents are moved or removed over
+	/* The following kinds exist only after COMMAND_ADOPT_BOUNDS, which
+	 * limits the work of one log entry (bounds.h). */
+	/* The extent map of a file in which extents are moved or removed over
 	 * several log entries (struct inode_remap). The item may remain after
-	 * that change has ended.
-	 */
+	 * that change has ended. */
 	DEFERRED_REMAP = 4,
 	/* A deleted inode whose extended attributes must still be removed. */
 	DEFERRED_XATTRS = 5,

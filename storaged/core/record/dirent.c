@@ -1,7 +1,5 @@
-/*
- * Directory entries. Each has two records: one keyed by its name, and one keyed
- * by its cookie, which is its position in listings.
- */
+/* Directory entries. Each has two records: one keyed by its name, and one keyed
+ * by its cookie, which is its position in listings. */
 #include "storaged/core/record/dirent.h"
 
 #include "storaged/core/record/keys.h"
@@ -90,11 +88,9 @@ void dirent_point(struct apply *a, uint64_t parent, struct bytes name,
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
-/*
- * The new name's cookie (its position in listings) consists of the log index
+/* The new name's cookie (its position in listings) consists of the log index
  * and the command's number in its batch. One command adds at most one name to a
- * directory, so no other name there ever had this cookie.
- */
+ * directory, so no other name there ever had this cookie. */
 void dirent_add(struct apply *a, uint64_t parent, struct bytes name,
 		const struct inode *inode)
 {

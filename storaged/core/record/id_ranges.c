@@ -6,10 +6,8 @@
 
 #include "storaged/core/record/keys.h"
 
-/*
- * Size of a range's record before its bitmap: first id, timestamp, node, count
- * of used ids.
- */
+/* Size of a range's record before its bitmap: first id, timestamp, node, count
+ * of used ids. */
 #define GRANT_HEAD_BYTES 24u
 #define GRANT_BITS_BYTES ((COMMAND_GRANT_MAX + 7) / 8)
 

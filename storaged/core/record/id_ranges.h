@@ -12,16 +12,12 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/query.h"
 
-/*
- * Applies COMMAND_GRANT, which gives a node a new range of chunk ids. It is
- * never refused.
- */
+/* Applies COMMAND_GRANT, which gives a node a new range of chunk ids. It is
+ * never refused. */
 enum rfs_err id_ranges_make(struct apply *a);
 
-/*
- * Applies COMMAND_EXPIRE_GRANT, which ends a range of chunk ids. Returns NOENT
- * if there is no such range, perhaps because it has ended already.
- */
+/* Applies COMMAND_EXPIRE_GRANT, which ends a range of chunk ids. Returns NOENT
+ * if there is no such range, perhaps because it has ended already. */
 enum rfs_err id_ranges_expire(struct apply *a);
 
 /* Returns OK if the id is unused and in a live range, otherwise NOENT. */

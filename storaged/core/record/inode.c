@@ -1,20 +1,14 @@
-/*
- * Encodes, loads and saves inodes. The value of a record has a fixed
- * little-endian layout, and its key has the inode number.
- */
+/* Encodes, loads and saves inodes. The value of a record has a fixed
+ * little-endian layout, and its key has the inode number. */
 #include "storaged/core/record/inode.h"
 
 #include "storaged/core/record/keys.h"
 
-/*
- * Size of the optional field inode.quota at the end of a record. It is stored
- * only if inode.quota or inode.remap is set.
- */
+/* Size of the optional field inode.quota at the end of a record. It is stored
+ * only if inode.quota or inode.remap is set. */
 #define QUOTA_BYTES 8u
-/*
- * Size of the optional field inode.remap. If that field is set, it is stored
- * after inode.quota.
- */
+/* Size of the optional field inode.remap. If that field is set, it is stored
+ * after inode.quota. */
 #define REMAP_BYTES  24u
 #define RECORD_BYTES (INODE_IMAGE_BYTES + QUOTA_BYTES + REMAP_BYTES)
 #define TRAITS_SHIFT 16u

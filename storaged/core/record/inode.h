@@ -17,10 +17,8 @@
 #define INODE_SIZE_MAX	      (UINT64_C(1) << 50)
 #define INODE_XATTR_NAME_MAX  255u
 #define INODE_XATTR_VALUE_MAX (64u * 1024u)
-/*
- * The limit for the names and values of all extended attributes of one inode
- * together.
- */
+/* The limit for the names and values of all extended attributes of one inode
+ * together. */
 #define INODE_XATTRS_MAX_BYTES (128u * 1024u)
 
 /* File types, as in st_mode. The pure core does not include <sys/stat.h>. */
@@ -66,10 +64,8 @@ struct inode_remap {
 struct inode {
 	uint64_t ino;
 	uint32_t mode; /* type and permissions */
-	/*
-	 * Number of names; for a directory 2 + its subdirectories. 0 for an
-	 * inode that is unlinked but may still be open.
-	 */
+	/* Number of names; for a directory 2 + its subdirectories. 0 for an
+	 * inode that is unlinked but may still be open. */
 	uint32_t nlink;
 	uint32_t uid;
 	uint32_t gid;
@@ -88,10 +84,8 @@ struct inode {
 	/* The number of the map that has a regular file's extents
 	 * (chunkmap.h). */
 	uint64_t map;
-	/*
-	 * Number of sessions that have it open, and so keep it from being
-	 * deleted.
-	 */
+	/* Number of sessions that have it open, and so keep it from being
+	 * deleted. */
 	uint32_t pins;
 	/* Bytes of the names and values of all extended attributes. */
 	uint32_t xattr_bytes;
@@ -101,11 +95,9 @@ struct inode {
 	struct inode_remap remap;
 };
 
-/*
- * Loads an inode, also one that is unlinked but still open. Returns NOENT if
+/* Loads an inode, also one that is unlinked but still open. Returns NOENT if
  * there is no such inode; any other error means that the key-value engine
- * failed.
- */
+ * failed. */
 RFS_MUST_USE enum rfs_err inode_load(struct kv *kv, uint64_t ino,
 				     struct inode *inode);
 void inode_save(struct kv *kv, const struct inode *inode);

@@ -9,11 +9,9 @@
 
 #include "common/bytes.h"
 
-/*
- * The kinds of record in the replicated state. The letters are stored and never
+/* The kinds of record in the replicated state. The letters are stored and never
  * change. Each comment gives in brackets what follows the letter in the key,
- * and then says what the record is.
- */
+ * and then says what the record is. */
 enum key_kind {
 	/* [set, object] an object in an enum catalog_set (catalog.h) */
 	KEY_OBJECT_SET = 'A',
@@ -32,10 +30,8 @@ enum key_kind {
 	KEY_CLAIM = 'H',
 	/* [0, public key] an invitation to join (invitations.h) */
 	KEY_INVITATION = 'I',
-	/*
-	 * [quota and unit, client] how far that client has exceeded the quota's
-	 * limit (overdraft.h)
-	 */
+	/* [quota and unit, client] how far that client has exceeded the quota's
+	 * limit (overdraft.h) */
 	KEY_DEBT = 'K',
 	/* [chunk id] the object that has the chunk, and its offset */
 	KEY_PLACE = 'L',
@@ -63,8 +59,7 @@ enum key_kind {
 	/* [delegation] a delegation that the cluster has broken (lapsed.h) */
 	KEY_LAPSED = 'Z',
 	KEY_XATTR = 'a', /* [inode, name] an extended attribute */
-	/*
-	 * [delegation, last inode] a range of inodes that the delegation covers
+	/* [delegation, last inode] a range of inodes that the delegation covers
 	 */
 	KEY_HELD = 'b',
 	/* [directory, cookie] a name, in the order of listings */
@@ -75,16 +70,12 @@ enum key_kind {
 	KEY_LOCKS = 'f', /* [inode] a file's locks */
 	/* [last chunk id] a range of chunk ids that a node may use */
 	KEY_GRANT = 'g',
-	/*
-	 * [session] the log index up to which the session has acknowledged
-	 * removals of files (orphan_acks.h)
-	 */
+	/* [session] the log index up to which the session has acknowledged
+	 * removals of files (orphan_acks.h) */
 	KEY_KEEPER = 'h',
 	KEY_INODE = 'i', /* [inode] its attributes */
-	/*
-	 * [log index, session] a second key for each KEY_KEEPER record, which
-	 * sorts the sessions by the log index that they have acknowledged
-	 */
+	/* [log index, session] a second key for each KEY_KEEPER record, which
+	 * sorts the sessions by the log index that they have acknowledged */
 	KEY_SETTLED = 'j',
 	/* [chunk id] its size, hash and reference count */
 	KEY_CHUNK = 'k',
@@ -99,34 +90,26 @@ enum key_kind {
 	KEY_SESSION = 's', /* [session] a client's session */
 	/* [kind and number] work left to later entries (deferred.h) */
 	KEY_TRASH = 't',
-	/*
-	 * [log index] an inode whose last name that log entry has removed,
+	/* [log index] an inode whose last name that log entry has removed,
 	 * while some session has not acknowledged the removal. If the entry is
-	 * a batch, the command's position in it follows the index.
-	 */
+	 * a batch, the command's position in it follows the index. */
 	KEY_UNSETTLED = 'u',
 	/* [session, inode] the session must return its lock delegation */
 	KEY_RECALL = 'v',
-	/*
-	 * [session, inode] the session has or awaits locks on the file. [0,
-	 * session] the locks of that ended session await their release.
-	 */
+	/* [session, inode] the session has or awaits locks on the file. [0,
+	 * session] the locks of that ended session await their release. */
 	KEY_LOCKER = 'w',
 	/* [session, seq] the recorded answer to a command */
 	KEY_ANSWER = 'x',
 	/* [delegation, quota] room set aside in the quota (reservation.h) */
 	KEY_RESERVATION = 'y',
-	/*
-	 * [delegation, inode] who has changed the inode since the cluster
-	 * revoked that delegation
-	 */
+	/* [delegation, inode] who has changed the inode since the cluster
+	 * revoked that delegation */
 	KEY_CHANGER = 'z',
 };
 
-#define KEYS_HEAD_BYTES 9u /* the kind's letter and one number */
-#define KEYS_MAX_BYTES                                                         \
-	264 /* the letter, one number and a name of 255 bytes                  \
-	     */
+#define KEYS_HEAD_BYTES 9u  /* the kind's letter and one number */
+#define KEYS_MAX_BYTES	264 /* a letter, a number, and the longest name */
 
 struct key {
 	uint8_t data[KEYS_MAX_BYTES];
@@ -141,10 +124,8 @@ struct bytes key_pair(struct key *key, enum key_kind kind, uint64_t first,
 struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
 		       struct bytes name);
 
-/*
- * Returns the number that follows the key's letter. The key must have at least
- * KEYS_HEAD_BYTES.
- */
+/* Returns the number that follows the key's letter. The key must have at least
+ * KEYS_HEAD_BYTES. */
 uint64_t key_first_number(const uint8_t *key);
 
 /* Compares as the key-value engine sorts: by memcmp(), shorter first. */

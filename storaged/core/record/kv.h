@@ -19,41 +19,30 @@
 #define KV_KEY_MAX_BYTES   511
 #define KV_VALUE_MAX_BYTES (1u << 20)
 
-/*
- * Keys whose first byte is at least this are private to the program that
+/* Keys whose first byte is at least this are private to the program that
  * supplies the transaction. The state machine neither reads nor writes them,
- * and they stay out of the state's checksum.
- */
+ * and they stay out of the state's checksum. */
 #define KV_HOST_PREFIX 0xf0
 
-/*
- * The operations of the key-value engine, such as LMDB. Any error but NOENT
+/* The operations of the key-value engine, such as LMDB. Any error but NOENT
  * means that the engine failed. The state machine then stops using the
- * transaction, and the transaction's owner must abort it.
- */
+ * transaction, and the transaction's owner must abort it. */
 struct kv_ops {
 	/* Gets a key's value, or returns NOENT. Does not move the cursor. */
 	enum rfs_err (*get)(void *txn, struct bytes key, struct bytes *value);
-	/*
-	 * Inserts or replaces a key. This pointer is NULL in a read
-	 * transaction.
-	 */
+	/* Inserts or replaces a key. This pointer is NULL in a read
+	 * transaction. */
 	enum rfs_err (*put)(void *txn, struct bytes key, struct bytes value);
-	/*
-	 * Deletes a key, or returns NOENT. This pointer is NULL in a read
-	 * transaction.
-	 */
+	/* Deletes a key, or returns NOENT. This pointer is NULL in a read
+	 * transaction. */
 	enum rfs_err (*del)(void *txn, struct bytes key);
-	/*
-	 * Places the transaction's one cursor on the first key >= `key`, and
+	/* Places the transaction's one cursor on the first key >= `key`, and
 	 * gets that key and its value. Returns NOENT if there is no such key.
 	 */
 	enum rfs_err (*seek)(void *txn, struct bytes key, struct bytes *found,
 			     struct bytes *value);
-	/*
-	 * Moves the cursor to the next key, or returns NOENT at the end. It is
-	 * called only if nothing was written since the last seek or next.
-	 */
+	/* Moves the cursor to the next key, or returns NOENT at the end. It is
+	 * called only if nothing was written since the last seek or next. */
 	enum rfs_err (*next)(void *txn, struct bytes *found,
 			     struct bytes *value);
 };

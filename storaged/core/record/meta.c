@@ -1,7 +1,5 @@
-/*
- * Encodes struct meta, the one record with the state's counters and settings.
- * The record has a format version, and then the fields in order.
- */
+/* Encodes struct meta, the one record with the state's counters and settings.
+ * The record has a format version, and then the fields in order. */
 #include "storaged/core/record/meta.h"
 
 #include <string.h>
@@ -9,25 +7,19 @@
 #include "storaged/core/record/inode.h"
 #include "storaged/core/record/keys.h"
 
-/*
- * The record's format version if the cluster has ever kept a snapshot or
- * another past state.
- */
+/* The record's format version if the cluster has ever kept a snapshot or
+ * another past state. */
 #define META_VERSION	    6u
 #define META_VERSION_QUOTAS 3u /* the version while there are quotas */
 #define META_VERSION_HOLDS  4u /* the version while there are delegations */
-/*
- * The version if an inode has ever had a flag in inode.traits, for example the
- * flag for an ACL.
- */
+/* The version if an inode has ever had a flag in inode.traits, for example the
+ * flag for an ACL. */
 #define META_VERSION_TRAITS 5u
 #define META_IMAGE_BYTES    (4 + 23 * 8)
 
-/*
- * Returns the size of a record of this format version, without the optional
+/* Returns the size of a record of this format version, without the optional
  * fields. Below META_VERSION, each version is 8 bytes longer than the one
- * before.
- */
+ * before. */
 static size_t image_bytes(uint32_t version)
 {
 	return version == META_VERSION ? META_IMAGE_BYTES
@@ -58,8 +50,7 @@ static void write_history(struct writer *w, const struct meta_history *history)
 	writer_u64le(w, (uint64_t)history->due_ns);
 }
 
-/*
- * The flags below announce optional fields of the record. They share a word
+/* The flags below announce optional fields of the record. They share a word
  * with the version, so a release that does not know a flag sees a newer
  * version.
  *
@@ -69,17 +60,13 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_SHIFTED	   (1u << 16)
 #define META_SHIFTED_BYTES 16u
 
-/*
- * This flag stores meta.bounded. If it is set, the field recounted_below comes
- * next in the record.
- */
+/* This flag stores meta.bounded. If it is set, the field recounted_below comes
+ * next in the record. */
 #define META_BOUNDED	   (1u << 17)
 #define META_BOUNDED_BYTES 8u
 
-/*
- * Users see the log's time plus an offset. With this flag, the record next has
- * the linear function by which that offset changes (SHIFTLINE_BYTES).
- */
+/* Users see the log's time plus an offset. With this flag, the record next has
+ * the linear function by which that offset changes (SHIFTLINE_BYTES). */
 #define META_STEERED (1u << 18)
 
 /* With this flag, history.era_ns and .due_time_ns come next. */

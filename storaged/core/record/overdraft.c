@@ -1,7 +1,5 @@
-/*
- * Stores and limits debts. A debt is the amount by which one client has
- * exceeded a quota (overdraft.h).
- */
+/* Stores and limits debts. A debt is the amount by which one client has
+ * exceeded a quota (overdraft.h). */
 #include "storaged/core/record/overdraft.h"
 
 #include <sys/param.h>
@@ -45,10 +43,8 @@ static uint64_t decode(struct kv *kv, struct bytes value)
 	return reader_u64le(&r);
 }
 
-/*
- * Returns the key under which the debt of the command's sender is stored in
- * this account.
- */
+/* Returns the key under which the debt of the command's sender is stored in
+ * this account. */
 static struct bytes key_of(struct key *key, const struct apply *a,
 			   uint64_t account)
 {

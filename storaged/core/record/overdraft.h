@@ -1,5 +1,4 @@
-/*
- * Lets a quota exceed its limit for changes that a mount has already accepted.
+/* Lets a quota exceed its limit for changes that a mount has already accepted.
  * The excess is an "overdraft" (rule Q10, MOUNT.md).
  *
  * A mount accepts a program's change if it fits into the room that a node has
@@ -19,11 +18,9 @@
 
 #include "storaged/core/record/quota_usage.h"
 
-/*
- * The most that one sender of COMMAND_METERED commands may add beyond the limit
+/* The most that one sender of COMMAND_METERED commands may add beyond the limit
  * of one quota. For comparison, a mount has at most 256 MiB in its write
- * caches, and 16 MiB of unsent changes under directory delegations.
- */
+ * caches, and 16 MiB of unsent changes under directory delegations. */
 #define OVERDRAFT_BYTES_MAX (UINT64_C(1) << 30)
 #define OVERDRAFT_FILES_MAX (UINT64_C(1) << 18)
 
@@ -37,29 +34,23 @@ enum overdraft_unit {
 	OVERDRAFT_FILES = 1,
 };
 
-/*
- * Call overdraft_begin() before a session's command runs. `label` is the name
+/* Call overdraft_begin() before a session's command runs. `label` is the name
  * of the session's client. After the command has succeeded, call
  * overdraft_book(), which records how far the command has exceeded quotas. The
- * label must stay valid until then.
- */
+ * label must stay valid until then. */
 void overdraft_begin(struct apply *a, struct bytes label);
 void overdraft_book(struct apply *a);
 
-/*
- * Returns true if the command may add these files and bytes even beyond the
+/* Returns true if the command may add these files and bytes even beyond the
  * quota's limit. overdraft_book() later records the excess as the sender's
  * debt. Returns false if the command lacks COMMAND_ACCEPTED, or if that debt
- * would be too large.
- */
+ * would be too large. */
 RFS_MUST_USE bool overdraft_take(struct apply *a, enum quota_usage_kind kind,
 				 uint64_t number, uint64_t files,
 				 uint64_t bytes);
 
-/*
- * Returns the sum of the quota's debts: the amounts by which clients have
- * exceeded its limit.
- */
+/* Returns the sum of the quota's debts: the amounts by which clients have
+ * exceeded its limit. */
 uint64_t overdraft_sum(struct kv *kv, const struct quota_usage *ledger,
 		       enum overdraft_unit unit);
 

@@ -7,16 +7,12 @@
 #include "storaged/core/record/keys.h"
 
 #define LEDGER_IMAGE_BYTES (6 * 8)
-/*
- * The stored size of the three leaving_ fields of struct quota_usage. They
+/* The stored size of the three leaving_ fields of struct quota_usage. They
  * follow the fixed part of the record. They are left out if leaving_bytes and
- * leaving_files are 0, and no `reserved` fields are stored after them.
- */
+ * leaving_files are 0, and no `reserved` fields are stored after them. */
 #define LEAVING_BYTES (3 * 8)
-/*
- * Size of the `reserved` fields. They are stored last, and only while they are
- * in use.
- */
+/* Size of the `reserved` fields. They are stored last, and only while they are
+ * in use. */
 #define RESERVED_BYTES (4 * 8)
 #define RECORD_BYTES   (LEDGER_IMAGE_BYTES + LEAVING_BYTES + RESERVED_BYTES)
 
@@ -212,10 +208,8 @@ static void book(struct apply *a, enum quota_usage_kind kind, uint64_t number,
 	quota_usage_save(a->kv, &ledger);
 }
 
-/*
- * Replaces the inode's old usage with its new usage, in its directory quota and
- * in its owner's quota.
- */
+/* Replaces the inode's old usage with its new usage, in its directory quota and
+ * in its owner's quota. */
 static void book_inode(struct apply *a, const struct inode *inode,
 		       struct weight old, struct weight now)
 {
@@ -223,10 +217,8 @@ static void book_inode(struct apply *a, const struct inode *inode,
 	book(a, QUOTA_USAGE_USER, inode->uid, inode->ino, old, now);
 }
 
-/*
- * Subtracts an inode's old usage from the quota `from`, and adds its new usage
- * to the quota `to`. The two may be the same quota.
- */
+/* Subtracts an inode's old usage from the quota `from`, and adds its new usage
+ * to the quota `to`. The two may be the same quota. */
 static void book_move(struct apply *a, enum quota_usage_kind kind, uint64_t ino,
 		      uint64_t from, struct weight old, uint64_t to,
 		      struct weight now)
@@ -277,10 +269,8 @@ static bool exceeds(uint64_t used, uint64_t more, uint64_t max)
 	return more > 0 && max > 0 && (used > max || more > max - used);
 }
 
-/*
- * Loads a quota into *ledger. A quota that does not exist is returned as one
- * without limits.
- */
+/* Loads a quota into *ledger. A quota that does not exist is returned as one
+ * without limits. */
 static enum rfs_err load_limits(struct kv *kv, enum quota_usage_kind kind,
 				uint64_t number, struct quota_usage *ledger)
 {

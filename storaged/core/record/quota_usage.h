@@ -1,5 +1,4 @@
-/*
- * Quota accounting: the limits of each quota, and its usage.
+/* Quota accounting: the limits of each quota, and its usage.
  *
  * An inode counts for at most one directory quota, whose number is in
  * inode.quota. It also counts for the quota of its owner, if there is one.
@@ -23,13 +22,11 @@
 #include "common/err.h"
 #include "storaged/core/apply.h"
 
-/*
- * A removed ("leaving") file counts in its quota until the mounts have
+/* A removed ("leaving") file counts in its quota until the mounts have
  * confirmed that it is not open. A live mount confirms within two seconds; a
  * dead mount delays this much longer. A command that exceeds a quota may wait
  * for such files. It waits only if the quota's counters of leaving files last
- * changed at most this long ago.
- */
+ * changed at most this long ago. */
 #define QUOTA_USAGE_PATIENCE_NS INT64_C(10000000000)
 
 enum quota_usage_kind {
@@ -51,27 +48,21 @@ struct quota_usage {
 	 * a directory quota: the number of directories whose names are not
 	 * counted yet. */
 	uint64_t uncounted;
-	/*
-	 * The share of `bytes` and `files` that may soon be free. It covers
+	/* The share of `bytes` and `files` that may soon be free. It covers
 	 * removed files that no session has open. It also covers, as an upper
 	 * bound, extents that an unfinished change of a file (a remap) will
-	 * delete.
-	 */
+	 * delete. */
 	uint64_t leaving_bytes;
 	uint64_t leaving_files;
 	/* Log time at which leaving_bytes or leaving_files last changed. */
 	int64_t leaving_ts_ns;
-	/*
-	 * Room that is set aside for changes under directory delegations, in
-	 * addition to the used room (reservation.h).
-	 */
+	/* Room that is set aside for changes under directory delegations, in
+	 * addition to the used room (reservation.h). */
 	struct quota_usage_reserved {
 		uint64_t bytes;
 		uint64_t files;
-		/*
-		 * The number of delegations with a reservation in this quota,
-		 * even one of size 0.
-		 */
+		/* The number of delegations with a reservation in this quota,
+		 * even one of size 0. */
 		uint64_t hold_count;
 		/* No new reservation is granted before this log time. */
 		int64_t closed_until_ts_ns;
@@ -93,10 +84,8 @@ RFS_MUST_USE enum rfs_err quota_usage_seek(struct kv *kv,
 					   uint64_t number,
 					   struct quota_usage *ledger);
 
-/*
- * Returns true while files that are older than the quota still have to be added
- * to its usage.
- */
+/* Returns true while files that are older than the quota still have to be added
+ * to its usage. */
 bool quota_usage_is_counting(const struct quota_usage *ledger);
 
 /* Load the directory quota that an inode counts for. Returns NOENT if there is
@@ -114,10 +103,8 @@ uint64_t quota_usage_number(struct kv *kv, const struct inode *inode);
 void quota_usage_book_change(struct apply *a, const struct inode *inode);
 void quota_usage_book_end(struct apply *a, uint64_t ino);
 
-/*
- * Recounts an older inode in its quotas, so that its extended attributes and
- * symlink target count too (bounds.h).
- */
+/* Recounts an older inode in its quotas, so that its extended attributes and
+ * symlink target count too (bounds.h). */
 void quota_usage_book_recount(struct apply *a, const struct inode *inode);
 
 /* Add the inode's usage to *ledger, which is not saved. */
@@ -127,10 +114,8 @@ void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
 /* The bytes that the inode needs in a quota. */
 uint64_t quota_usage_bytes(const struct meta *meta, const struct inode *inode);
 
-/*
- * Returns OK if these additional files and bytes fit into the quota, otherwise
- * DQUOT. Room that delegations have reserved counts as used.
- */
+/* Returns OK if these additional files and bytes fit into the quota, otherwise
+ * DQUOT. Room that delegations have reserved counts as used. */
 RFS_MUST_USE enum rfs_err quota_usage_room(struct kv *kv,
 					   enum quota_usage_kind kind,
 					   uint64_t number, uint64_t files,
@@ -140,12 +125,10 @@ RFS_MUST_USE enum rfs_err quota_usage_room(struct kv *kv,
 bool quota_usage_has_holds(struct kv *kv, enum quota_usage_kind kind,
 			   uint64_t number);
 
-/*
- * Returns OK if these additional files and bytes will soon fit into the quota,
+/* Returns OK if these additional files and bytes will soon fit into the quota,
  * otherwise DQUOT. Reserved room counts as free. So does the room of removed
  * files that wait to be freed, unless that freeing has stalled. It has stalled
- * if leaving_ts_ns is more than QUOTA_USAGE_PATIENCE_NS before ts_ns.
- */
+ * if leaving_ts_ns is more than QUOTA_USAGE_PATIENCE_NS before ts_ns. */
 RFS_MUST_USE enum rfs_err quota_usage_room_soon(struct kv *kv,
 						enum quota_usage_kind kind,
 						uint64_t number, uint64_t files,

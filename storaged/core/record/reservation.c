@@ -1,7 +1,5 @@
-/*
- * Stores the room that each delegation has reserved in quotas, and computes how
- * much room a change needs.
- */
+/* Stores the room that each delegation has reserved in quotas, and computes how
+ * much room a change needs. */
 #include "storaged/core/record/reservation.h"
 
 #include "storaged/core/auth/acl.h"
@@ -64,11 +62,9 @@ bool reservation_covers(struct kv *kv, uint64_t hold,
 	       left.files >= amount->files && left.bytes >= amount->bytes;
 }
 
-/*
- * Advances *quota to the next quota in which the delegation `hold` has reserved
+/* Advances *quota to the next quota in which the delegation `hold` has reserved
  * room. *quota combines kind and number, as the key does. Returns false at the
- * end.
- */
+ * end. */
 static bool next_quota(struct kv *kv, uint64_t hold, uint64_t *quota)
 {
 	struct bytes found, value;
@@ -100,10 +96,8 @@ bool reservation_next_hold(struct kv *kv, uint64_t *hold)
 	       key_is_any_pair(found, KEY_RESERVATION, hold, &quota);
 }
 
-/*
- * A reservation may name a quota that no longer exists, because a quota ends
- * when its directory is removed.
- */
+/* A reservation may name a quota that no longer exists, because a quota ends
+ * when its directory is removed. */
 void reservation_release_all(struct kv *kv, uint64_t hold)
 {
 	struct quota_usage ledger;
@@ -146,10 +140,8 @@ static void add_both(struct reservation_price *price, uint64_t quota,
 	add(price, QUOTA_USAGE_USER, uid, files, bytes);
 }
 
-/*
- * Removing this name may free its inode. So list the inode's quotas in the
- * price, each with 0 files and 0 bytes.
- */
+/* Removing this name may free its inode. So list the inode's quotas in the
+ * price, each with 0 files and 0 bytes. */
 static void add_removal(struct kv *kv, struct reservation_price *price,
 			uint64_t dir, struct bytes name)
 {

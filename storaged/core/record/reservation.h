@@ -1,5 +1,4 @@
-/*
- * Reservations: room in a quota that is set aside for the changes under one
+/* Reservations: room in a quota that is set aside for the changes under one
  * directory delegation. `hold` is the delegation's number. The rules are in
  * session/reservations.h.
  *
@@ -41,11 +40,9 @@ bool reservation_next_hold(struct kv *kv, uint64_t *hold);
 /* Give an ending delegation's unused reservations back to their quotas. */
 void reservation_release_all(struct kv *kv, uint64_t hold);
 
-/*
- * The price of a change: for each quota that the change affects, the most files
+/* The price of a change: for each quota that the change affects, the most files
  * and bytes that it adds. Both are 0 if the change can only free room in that
- * quota.
- */
+ * quota. */
 #define RESERVATION_PRICE_MAX 3u
 struct reservation_price {
 	struct reservation amounts[RESERVATION_PRICE_MAX];
@@ -53,11 +50,9 @@ struct reservation_price {
 	bool grows; /* true if any amount has files or bytes above 0 */
 };
 
-/*
- * Returns the quota room that a command under a delegation needs in this state.
+/* Returns the quota room that a command under a delegation needs in this state.
  * A link or rename from one quota into another is not priced, because a mount
- * never makes one under a delegation.
- */
+ * never makes one under a delegation. */
 struct reservation_price reservation_price_of(struct kv *kv,
 					      const struct command *command);
 

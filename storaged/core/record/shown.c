@@ -1,14 +1,10 @@
-/*
- * Reads a file's extents while a "remap" is unfinished: a move or removal of
+/* Reads a file's extents while a "remap" is unfinished: a move or removal of
  * extents that takes several log entries. The file then has three zones:
- * before, in and after the remapped range.
- */
+ * before, in and after the remapped range. */
 #include "storaged/core/record/shown.h"
 
-/*
- * File offset x in [from, to) is found at offset x + shift in the stored map of
- * extents.
- */
+/* File offset x in [from, to) is found at offset x + shift in the stored map of
+ * extents. */
 struct zone {
 	uint64_t from;
 	uint64_t to;

@@ -1,5 +1,4 @@
-/*
- * Lists a file's extents as a reader must see them (rule F27).
+/* Lists a file's extents as a reader must see them (rule F27).
  *
  * Normally these are just the extents of the file's stored map. But a large
  * change of a file updates that map over several log entries; this is a "remap"
@@ -22,11 +21,9 @@ RFS_MUST_USE enum rfs_err shown_seek(struct kv *kv, const struct inode *inode,
 RFS_MUST_USE enum rfs_err shown_next(struct kv *kv, const struct inode *inode,
 				     struct chunkmap_extent *extent);
 
-/*
- * Collects the file's extents in [from, from + length) into *range. If there
+/* Collects the file's extents in [from, from + length) into *range. If there
  * are more than CHUNKMAP_COPY_MAX, the limit for one log entry, range->length
- * is shortened.
- */
+ * is shortened. */
 void shown_gather(struct kv *kv, const struct inode *inode, uint64_t from,
 		  uint64_t length, struct chunkmap_range *range);
 

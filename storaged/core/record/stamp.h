@@ -1,5 +1,4 @@
-/*
- * Computes a file's mtime and ctime from the "stamp" of a write: the time at
+/* Computes a file's mtime and ctime from the "stamp" of a write: the time at
  * which the mount accepted the write (rule Q4, MOUNT.md).
  *
  * A mount shows these times before the write is committed, and the state
@@ -10,16 +9,12 @@
 
 #include <stdint.h>
 
-/*
- * If a write's stamp is more than this ahead of the time of its log entry, the
- * mount's clock is wrong.
- */
+/* If a write's stamp is more than this ahead of the time of its log entry, the
+ * mount's clock is wrong. */
 #define STAMP_AHEAD_NS INT64_C(1000000000)
 
-/*
- * If a write's stamp is older than this at the commit, an outage has delayed
- * the write. A mount normally sends its data within 0.5 s.
- */
+/* If a write's stamp is older than this at the commit, an outage has delayed
+ * the write. A mount normally sends its data within 0.5 s. */
 #define STAMP_LATE_NS INT64_C(1000000000)
 
 struct stamp_times {

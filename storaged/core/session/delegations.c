@@ -1,5 +1,4 @@
-/*
- * Recalls and ends delegations, and decides whether a command must wait for
+/* Recalls and ends delegations, and decides whether a command must wait for
  * another session's delegation or lease. The code calls a delegation a "hold".
  */
 #include "storaged/core/session/delegations.h"
@@ -13,23 +12,17 @@
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/session_record.h"
 
-/*
- * Stored as the holder of a delegation whose session an administrator has ended
- * by force (fenced). No real session has this number.
- */
+/* Stored as the holder of a delegation whose session an administrator has ended
+ * by force (fenced). No real session has this number. */
 #define FENCED (UINT64_MAX - 1)
 
-/*
- * COMMAND_HOLD_UNUSED gives a delegation numbers for new inodes. Until an inode
+/* COMMAND_HOLD_UNUSED gives a delegation numbers for new inodes. Until an inode
  * gets such a number, the delegation's set contains the number twice: once as
- * it is, and once with UNUSED_BASE added.
- */
+ * it is, and once with UNUSED_BASE added. */
 #define UNUSED_BASE (UINT64_C(1) << 62)
 
-/*
- * Advances *hold to the next directory or file delegation, skipping leases and
- * ended records. Returns false at the end.
- */
+/* Advances *hold to the next directory or file delegation, skipping leases and
+ * ended records. Returns false at the end. */
 static bool next_hold(struct kv *kv, struct hold *hold)
 {
 	while (hold_records_next(kv, hold))
@@ -51,10 +44,8 @@ bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
 
 /* --- recalling --- */
 
-/*
- * Takes the delegation from its holder by force. If hold->lapses is set, the
- * holder may still send its unsent changes later (lapsed.h).
- */
+/* Takes the delegation from its holder by force. If hold->lapses is set, the
+ * holder may still send its unsent changes later (lapsed.h). */
 static void break_hold(struct apply *a, const struct hold *hold)
 {
 	if (!hold->lapses) {
@@ -65,11 +56,9 @@ static void break_hold(struct apply *a, const struct hold *hold)
 	reservation_release_all(a->kv, hold->number);
 }
 
-/*
- * Asks the holder to return the delegation. Returns false if the holder has
+/* Asks the holder to return the delegation. Returns false if the holder has
  * been silent for too long since an earlier request; the delegation is then
- * taken away by force.
- */
+ * taken away by force. */
 static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 {
 	if (hold->of_files) {
@@ -103,10 +92,8 @@ void delegations_enter_epoch(struct apply *a)
 	}
 }
 
-/*
- * Advances *hold to the next delegation of another session that includes an
- * inode number in the range *run. Returns false at the end.
- */
+/* Advances *hold to the next delegation of another session that includes an
+ * inode number in the range *run. Returns false at the end. */
 static bool next_in_way(struct kv *kv, uint64_t session,
 			const struct hold_run *run, struct hold *hold)
 {
@@ -125,12 +112,10 @@ bool delegations_in_way(struct kv *kv, uint64_t session,
 	return next_in_way(kv, session, run, &other);
 }
 
-/*
- * Asks the holder to return the delegation. Returns true if the delegation
+/* Asks the holder to return the delegation. Returns true if the delegation
  * still exists, so that a->command must wait. If the delegation protects unsent
  * changes (hold->guards), the wait can be long. The command is then recorded as
- * a waiter (guards.h).
- */
+ * a waiter (guards.h). */
 static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 {
 	const bool lasts = recall(a, hold, wanted);
@@ -140,10 +125,8 @@ static bool await(struct apply *a, struct hold *hold, uint64_t wanted)
 	return lasts;
 }
 
-/*
- * Recalls the delegations of other sessions that include an inode number in the
- * range *run. Returns true if the command must wait for one of them.
- */
+/* Recalls the delegations of other sessions that include an inode number in the
+ * range *run. Returns true if the command must wait for one of them. */
 static bool claim(struct apply *a, const struct hold_run *run)
 {
 	struct hold hold = {.number = 0};
@@ -154,8 +137,7 @@ static bool claim(struct apply *a, const struct hold_run *run)
 	return found;
 }
 
-/*
- * If the command renames a directory, recalls other sessions' delegations below
+/* If the command renames a directory, recalls other sessions' delegations below
  * that directory. This concerns only delegations that protect their unsent
  * changes (hold.guards). Returns true if the command must wait for one of them.
  */
@@ -212,11 +194,9 @@ struct delegations_ask delegations_ask_of(const struct command *command)
 	return ask;
 }
 
-/*
- * Returns true for commands that delegations_admit() does not check against
+/* Returns true for commands that delegations_admit() does not check against
  * delegations and leases. Locking, opening and closing are among them, because
- * they reveal nothing about a file's content.
- */
+ * they reveal nothing about a file's content. */
 static bool is_indifferent(enum command_op op)
 {
 	switch (op) {
@@ -256,12 +236,10 @@ enum rfs_err delegations_admit(struct apply *a)
 		held |= inos[i] != 0 &&
 			claim(a, &(struct hold_run){inos[i], inos[i]});
 	held |= claim_below(a);
-	/*
-	 * A delegation that was taken away by force may still block this
+	/* A delegation that was taken away by force may still block this
 	 * command, because its holder may yet send changes (guards.h). That
 	 * wait can be long. So return now, and recall other clients' leases
-	 * only when the wait is over.
-	 */
+	 * only when the wait is over. */
 	if (guards_admit(a) != RFS_ERR_OK)
 		return RFS_ERR_HELD;
 	if (a->command->op == COMMAND_COPY)
@@ -459,22 +437,18 @@ bool delegations_fence(struct apply *a, uint64_t session)
 	return has_dirs;
 }
 
-/*
- * The session's delegations are broken, but its lease is only recalled. The
+/* The session's delegations are broken, but its lease is only recalled. The
  * kernel may use the attributes that it cached under the lease even after the
- * mount has died (K6).
- */
+ * mount has died (K6). */
 void delegations_end_session(struct apply *a, uint64_t session)
 {
 	struct hold hold = {.number = 0};
 
 	while (a->meta.hold_count && hold_records_next(a->kv, &hold)) {
-		/*
-		 * An administrator has ended this delegation's session by
+		/* An administrator has ended this delegation's session by
 		 * force. recall() breaks the delegation once its holder has
 		 * been silent for too long. Call it here, because perhaps no
-		 * command will ever ask for these directories.
-		 */
+		 * command will ever ask for these directories. */
 		if (hold.session == FENCED)
 			(void)recall(a, &hold, 0);
 		if (hold.session != session)
@@ -536,12 +510,10 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 		*wanted = hold.wanted;
 		return hold.number;
 	}
-	/*
-	 * Also report a delegation that the cluster has taken from this session
+	/* Also report a delegation that the cluster has taken from this session
 	 * by force, if it still delays other sessions. The client may not know
 	 * that it ever had the delegation, because the answer to COMMAND_HOLD
-	 * may have been lost.
-	 */
+	 * may have been lost. */
 	*wanted = 0;
 	return guards_find(kv, session);
 }

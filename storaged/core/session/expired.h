@@ -1,5 +1,4 @@
-/*
- * Remembers the expired sessions of mounts, so that the cluster can keep the
+/* Remembers the expired sessions of mounts, so that the cluster can keep the
  * recorded answers to their commands (rule F34, STORAGE.md).
  *
  * A mount that returns after an outage repeats its unanswered commands. For
@@ -12,23 +11,17 @@
 
 #include "storaged/core/session/session_record.h"
 
-/*
- * The most expired sessions that are remembered. Beyond this number, the
- * session that expired first is forgotten.
- */
+/* The most expired sessions that are remembered. Beyond this number, the
+ * session that expired first is forgotten. */
 #define EXPIRED_MAX 1024u
 
 struct expired {
 	uint64_t ended_index;
-	/*
-	 * Log index of the session's last command, or of its opening if it sent
-	 * none.
-	 */
+	/* Log index of the session's last command, or of its opening if it sent
+	 * none. */
 	uint64_t last_index;
-	/*
-	 * The client has received the answers to all commands with sequence
-	 * numbers below this.
-	 */
+	/* The client has received the answers to all commands with sequence
+	 * numbers below this. */
 	uint64_t floor;
 	struct bytes label; /* points into kv, like a value of kv_get() */
 };

@@ -1,5 +1,4 @@
-/*
- * Makes commands wait if they would change inodes of a broken delegation whose
+/* Makes commands wait if they would change inodes of a broken delegation whose
  * holder may still send changes (guards.h). Also records which sessions wait.
  */
 #include "storaged/core/session/guards.h"
@@ -8,18 +7,15 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/session_record.h"
 
-/*
- * A waiting session's record has the key kind KEY_CHANGER, so that it is
+/* A waiting session's record has the key kind KEY_CHANGER, so that it is
  * removed together with the delegation. In place of an inode number, its key
- * has the session plus WAITER_BASE. Inode numbers are smaller.
- */
+ * has the session plus WAITER_BASE. Inode numbers are smaller. */
 #define WAITER_BASE  (UINT64_C(1) << 63)
 #define WAITER_BYTES 24u
 
 /* --- waiters --- */
 
-/*
- * The record of one waiting session: an item for each inode that it waits for.
+/* The record of one waiting session: an item for each inode that it waits for.
  */
 struct waits {
 	uint64_t session;
@@ -132,10 +128,8 @@ bool guards_next_waiter(struct kv *kv, uint64_t hold, int64_t now_ts_ns,
 
 /* --- guards --- */
 
-/*
- * Advances *guard to the next broken (lapsed) delegation that delays changes on
- * behalf of a session other than `session`. Returns false at the end.
- */
+/* Advances *guard to the next broken (lapsed) delegation that delays changes on
+ * behalf of a session other than `session`. Returns false at the end. */
 static bool next_guard(struct kv *kv, uint64_t session, struct lapsed *guard)
 {
 	while (lapsed_next(kv, guard))
@@ -151,8 +145,7 @@ static enum rfs_err wait_for(struct apply *a, const struct lapsed *guard,
 	return RFS_ERR_HELD;
 }
 
-/*
- * Returns the inodes that a->command would change. The command must wait if a
+/* Returns the inodes that a->command would change. The command must wait if a
  * broken delegation guards one of them.
  *
  * An open(2) with O_CREAT changes nothing if the file exists. A request for a

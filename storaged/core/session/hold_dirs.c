@@ -1,7 +1,5 @@
-/*
- * Adds a directory to a delegation ("hold") after checking that it may be
- * taken. Then walks the tree to add nearby directories too.
- */
+/* Adds a directory to a delegation ("hold") after checking that it may be
+ * taken. Then walks the tree to add nearby directories too. */
 #include "storaged/core/session/hold_dirs.h"
 
 #include <stdlib.h>
@@ -21,10 +19,8 @@
 #include "storaged/core/tree/namespace.h"
 
 #define RUNS_MAX (DELEGATIONS_NAMES_MAX + 1)
-/*
- * The most ranges of inode numbers that a command without the flag HOLD_TREE
- * adds to a delegation. With that flag, the limit is RUNS_MAX.
- */
+/* The most ranges of inode numbers that a command without the flag HOLD_TREE
+ * adds to a delegation. With that flag, the limit is RUNS_MAX. */
 #define OLD_RUNS_MAX 128u
 #define LOOKS_MAX    16384u /* the most names that one walk reads */
 
@@ -35,15 +31,12 @@ static bool has_trait(const struct apply *a, enum hold_trait trait)
 
 /* --- one directory --- */
 
-/*
- * The inode numbers that one command adds to a delegation, as ranges ("runs"):
- * a directory and some or all of its files.
- */
+/* The inode numbers that one command adds to a delegation, as ranges ("runs"):
+ * a directory and some or all of its files. */
 struct takings {
 	struct hold_run runs[RUNS_MAX];
 	size_t count;
-	/*
-	 * Readdir position of the last name taken; 0 if all names were taken.
+	/* Readdir position of the last name taken; 0 if all names were taken.
 	 */
 	uint64_t cookie;
 };
@@ -61,10 +54,8 @@ static bool next_name(struct kv *kv, uint64_t dir, uint64_t *cookie,
 	       dirent_decode(kv, value, place, &name) == RFS_ERR_OK;
 }
 
-/*
- * Adds the file's inode number to *takings. Returns false if that would need
- * more than runs_max ranges.
- */
+/* Adds the file's inode number to *takings. Returns false if that would need
+ * more than runs_max ranges. */
 static bool add_file(struct takings *takings, uint64_t ino, size_t runs_max)
 {
 	struct hold_run *last = &takings->runs[takings->count - 1];
@@ -110,12 +101,10 @@ static int compare_runs(const void *a, const void *b)
 	return (left->first > right->first) - (left->first < right->first);
 }
 
-/*
- * Collects the inode numbers of the directory and its files as ranges. Then
+/* Collects the inode numbers of the directory and its files as ranges. Then
  * sorts the ranges and merges adjacent ones, because each range costs a search
  * in every delegation. A command without HOLD_WALK skips the sorting: for such
- * a command, the order of the directory's entries decides what is recalled.
- */
+ * a command, the order of the directory's entries decides what is recalled. */
 static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 		   struct takings *takings)
 {
@@ -134,11 +123,9 @@ static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 	takings->count = last + 1;
 }
 
-/*
- * Returns true if another session's delegation includes any of the inodes, even
+/* Returns true if another session's delegation includes any of the inodes, even
  * a broken one that still guards them. That delegation is not recalled: a
- * delegation only pays for a session that works alone in the directory.
- */
+ * delegation only pays for a session that works alone in the directory. */
 static bool is_taken(struct apply *a, const struct takings *takings)
 {
 	for (size_t i = 0; i < takings->count; i++)
@@ -159,10 +146,8 @@ static void add_to_hold(struct apply *a, uint64_t hold, const struct inode *dir,
 		(void)hold_records_add(a, hold, takings->runs[i]);
 }
 
-/*
- * The directory's owner needs no write permission, because the owner could add
- * it with chmod.
- */
+/* The directory's owner needs no write permission, because the owner could add
+ * it with chmod. */
 enum rfs_err hold_dirs_permit(struct kv *kv, const struct command_user *user,
 			      const struct inode *dir)
 {
@@ -247,11 +232,9 @@ struct walk {
 	bool has_neighbour;
 };
 
-/*
- * Adds a directory to the delegation before a program needs it ("ahead"), if
+/* Adds a directory to the delegation before a program needs it ("ahead"), if
  * possible. If another session has a lease there, the lease is only recalled,
- * so that a later log entry can take the directory.
- */
+ * so that a later log entry can take the directory. */
 static void take_ahead(struct walk *walk, const struct inode *dir)
 {
 	struct apply *a = walk->a;
@@ -291,11 +274,9 @@ static bool may_enter(struct walk *walk, uint64_t ino, struct inode *dir)
 	       hold_dirs_permit(a->kv, &a->command->user, dir) == RFS_ERR_OK;
 }
 
-/*
- * Adds the directories below `top` to the delegation. The walk is depth first,
+/* Adds the directories below `top` to the delegation. The walk is depth first,
  * so that few subtrees are incomplete when it reaches its limit. The subtree
- * `done` is skipped, because the walk has been there.
- */
+ * `done` is skipped, because the walk has been there. */
 static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 {
 	struct level {
@@ -324,11 +305,9 @@ static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 	}
 }
 
-/*
- * A program that removes the tree `top` will finally change the tree's parent.
+/* A program that removes the tree `top` will finally change the tree's parent.
  * The parent is not added to the delegation, but leases on it are recalled
- * together with those in the tree.
- */
+ * together with those in the tree. */
 static void free_parent(struct walk *walk, const struct inode *top)
 {
 	const struct hold_run parent = {top->parent, top->parent};
@@ -339,11 +318,9 @@ static void free_parent(struct walk *walk, const struct inode *top)
 		leases_let_pass(walk->a, &parent, 1);
 }
 
-/*
- * Walks upwards from dir, and adds each ancestor and its subtrees to the
+/* Walks upwards from dir, and adds each ancestor and its subtrees to the
  * delegation. After meeting another session's delegation it adds no more
- * ancestors, because that session's paths lead through them.
- */
+ * ancestors, because that session's paths lead through them. */
 static void climb(struct walk *walk, struct inode dir)
 {
 	const struct command_reach reach = command_reach(walk->a->command);
@@ -362,12 +339,10 @@ static void climb(struct walk *walk, struct inode dir)
 	}
 }
 
-/*
- * Adds the directories around `dir` to the delegation, in two rounds. The first
+/* Adds the directories around `dir` to the delegation, in two rounds. The first
  * round skips the subtrees of directories that are in the delegation already,
  * because most of those subtrees probably are too. The second round searches
- * them as well.
- */
+ * them as well. */
 static void take_around(struct apply *a, uint64_t hold, const struct inode *dir,
 			bool only_recalls)
 {
@@ -394,10 +369,8 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	const struct command *command = a->command;
 	uint64_t done;
 
-	/*
-	 * Only a mount that sets HOLD_RESERVING can handle quotas and default
-	 * ACLs under a delegation.
-	 */
+	/* Only a mount that sets HOLD_RESERVING can handle quotas and default
+	 * ACLs under a delegation. */
 	if (!has_trait(a, HOLD_RESERVING) &&
 	    (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
 	     dir->size_bytes > DELEGATIONS_DIR_MAX))
@@ -411,11 +384,9 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 			       : RFS_ERR_OK;
 }
 
-/*
- * Checks whether other sessions have delegations or leases on these inodes. If
+/* Checks whether other sessions have delegations or leases on these inodes. If
  * the command has HOLD_TREE, it waits until those leases are returned. While it
- * waits, nobody gets a new lease on these inodes (K16).
- */
+ * waits, nobody gets a new lease on these inodes (K16). */
 static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 {
 	const bool is_locked = is_taken(a, takings);

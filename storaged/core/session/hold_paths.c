@@ -1,8 +1,6 @@
-/*
- * Records the ancestors of delegated directories, so that a rename of an
+/* Records the ancestors of delegated directories, so that a rename of an
  * ancestor is noticed. An ancestor that is itself in the delegation needs no
- * such record.
- */
+ * such record. */
 #include "storaged/core/session/hold_paths.h"
 
 #include "storaged/core/record/dirent.h"
@@ -31,11 +29,9 @@ void hold_paths_add(struct apply *a, uint64_t hold, const struct inode *dir)
 	}
 }
 
-/*
- * If the directory `moved` is in or above the delegation `hold`, records its
+/* If the directory `moved` is in or above the delegation `hold`, records its
  * new ancestors. Returns true if a session other than the holder made that
- * move.
- */
+ * move. */
 static bool follow_hold(struct apply *a, const struct inode *moved,
 			uint64_t hold, uint64_t holder, bool guards)
 {

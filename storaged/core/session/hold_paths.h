@@ -1,5 +1,4 @@
-/*
- * Tracks the directories above a directory delegation.
+/* Tracks the directories above a directory delegation.
  *
  * A mount that has lost its delegation may normally still send its changes
  * late. The cluster refuses them if another session has moved a delegated
@@ -19,10 +18,8 @@
 
 #include "storaged/core/apply.h"
 
-/*
- * Records the ancestors of a directory that is being added to the delegation
- * `hold`.
- */
+/* Records the ancestors of a directory that is being added to the delegation
+ * `hold`. */
 void hold_paths_add(struct apply *a, uint64_t hold, const struct inode *dir);
 
 /* Call this after each command that succeeded. If the command moved a

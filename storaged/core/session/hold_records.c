@@ -1,14 +1,11 @@
-/*
- * Stores delegations and leases ("holds"). Each has a set of inode numbers,
- * kept as sorted ranges ("rows") that never overlap.
- */
+/* Stores delegations and leases ("holds"). Each has a set of inode numbers,
+ * kept as sorted ranges ("rows") that never overlap. */
 #include "storaged/core/session/hold_records.h"
 
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 
-/*
- * The most records of an ended delegation or lease that one log entry removes.
+/* The most records of an ended delegation or lease that one log entry removes.
  */
 #define REAP_BUSY   16u
 #define HOLD_BYTES  33u
@@ -23,15 +20,11 @@
 #define WAITS	 32u
 #define OF_FILES 64u
 #define LAPSES	 128u
-/*
- * One flag bit has two meanings. It stores hold.is_whole if LAPSES is set, and
- * means YIELDS otherwise.
- */
+/* One flag bit has two meanings. It stores hold.is_whole if LAPSES is set, and
+ * means YIELDS otherwise. */
 #define WHOLE YIELDS
-/*
- * One flag bit has two meanings. It stores hold.guards if LAPSES is set, and
- * means OF_FILES otherwise.
- */
+/* One flag bit has two meanings. It stores hold.guards if LAPSES is set, and
+ * means OF_FILES otherwise. */
 #define GUARDS OF_FILES
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
@@ -137,10 +130,8 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 	       run.first <= wanted->last;
 }
 
-/*
- * Returns true if the sets of numbers of two delegations overlap, after `base`
- * is subtracted from the numbers of `hold`.
- */
+/* Returns true if the sets of numbers of two delegations overlap, after `base`
+ * is subtracted from the numbers of `hold`. */
 static bool meet_from(struct kv *kv, uint64_t hold, uint64_t base,
 		      uint64_t other)
 {
@@ -206,10 +197,8 @@ static void delete_row(struct apply *a, uint64_t hold, struct hold_run run)
 	kv_del(a->kv, key_pair(&key, KEY_HELD, hold, run.last));
 }
 
-/*
- * Each stored row is a range of inode numbers. Rows that the new range overlaps
- * or touches are merged with it.
- */
+/* Each stored row is a range of inode numbers. Rows that the new range overlaps
+ * or touches are merged with it. */
 int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run)
 {
 	struct hold_run next;
@@ -262,11 +251,9 @@ static bool is_over(const struct apply *a, const struct hold *hold)
 		a->ts_ns - hold->heard_ts_ns > HOLD_WRITER_SILENCE_NS);
 }
 
-/*
- * Removes one of the delegation's KEY_CHANGER records, which name sessions that
+/* Removes one of the delegation's KEY_CHANGER records, which name sessions that
  * changed or wait for its inodes (lapsed.c, guards.c). Returns false if none is
- * left.
- */
+ * left. */
 static bool delete_changer(struct apply *a, uint64_t hold)
 {
 	struct bytes found, value;

@@ -1,7 +1,5 @@
-/*
- * Encodes and decodes the quota and extended attributes ("terms") of a
- * delegated inode, for the mount that has the delegation.
- */
+/* Encodes and decodes the quota and extended attributes ("terms") of a
+ * delegated inode, for the mount that has the delegation. */
 #include "storaged/core/session/hold_terms.h"
 
 #include <stdlib.h>
@@ -12,11 +10,9 @@
 #include "storaged/core/record/quota_usage.h"
 
 #define HEAD_BYTES 17u
-/*
- * Each encoded extended attribute has two length fields, which together take
+/* Each encoded extended attribute has two length fields, which together take
  * this many bytes. Its name has at least one byte. So the encoding needs at
- * most 1 + LENGTHS_BYTES bytes for each byte of names and values.
- */
+ * most 1 + LENGTHS_BYTES bytes for each byte of names and values. */
 #define LENGTHS_BYTES 5u
 
 struct encoding {

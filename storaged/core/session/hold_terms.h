@@ -13,21 +13,17 @@
 
 #include "storaged/core/record/inode.h"
 
-/*
- * Encodes the quota number and extended attributes of the inode `dir`.
+/* Encodes the quota number and extended attributes of the inode `dir`.
  * Attributes in "trusted." are included only if for_root is set. The caller
- * frees *image. Returns NOENT, NOMEM, or the error of kv.
- */
+ * frees *image. Returns NOENT, NOMEM, or the error of kv. */
 RFS_MUST_USE enum rfs_err hold_terms_encode(struct kv *kv, uint64_t dir,
 					    bool for_root, uint8_t **image,
 					    size_t *bytes);
 
-/*
- * Decodes the output of hold_terms_encode() in a mount. The extended attributes
+/* Decodes the output of hold_terms_encode() in a mount. The extended attributes
  * go into kv, the mount's copy of the state. The rest goes into *dir, which the
  * caller saves. An empty image means no quota and no attributes. A malformed
- * image makes kv fail. Returns true if any user has a quota.
- */
+ * image makes kv fail. Returns true if any user has a quota. */
 bool hold_terms_adopt(struct kv *kv, struct bytes image, struct inode *dir);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Lists locks, open deleted files and directory owners. Adds what the clients
- * have reported about the processes behind them (notes.h).
- */
+/* Lists locks, open deleted files and directory owners. Adds what the clients
+ * have reported about the processes behind them (notes.h). */
 #include "storaged/core/session/holdings.h"
 
 #include <sys/param.h>
@@ -40,12 +38,10 @@ static enum holding_kind kind_of(const struct lock *lock)
 	return lock->kind == LOCK_FILE ? HOLDING_FLOCK : HOLDING_RANGE;
 }
 
-/*
- * A note is a client's report on a file, with a claim for each lock or open.
+/* A note is a client's report on a file, with a claim for each lock or open.
  * Returns how long the claim has been held or has waited, in ns, or -1 if
  * unknown. `waits` is the claim's present state; the lock may have been granted
- * since the note.
- */
+ * since the note. */
 static int64_t age_ns_of(const struct holdings *list, const struct note *note,
 			 const struct claim *claim, bool waits)
 {
@@ -57,12 +53,10 @@ static int64_t age_ns_of(const struct holdings *list, const struct note *note,
 	       (note->head.now_sec - claim->since_sec) * NS_PER_SEC;
 }
 
-/*
- * A client describes its locks and opens of a file in a note; each of them is a
+/* A client describes its locks and opens of a file in a note; each of them is a
  * "claim". This function adds one entry to `list` for each claim in `note`. The
  * entries take their file and session from `model`. If `model` is marked as
- * waiting, so are all these entries.
- */
+ * waiting, so are all these entries. */
 static void give_claims(struct holdings *list, const struct holding *model,
 			const struct note *note)
 {
@@ -116,11 +110,9 @@ static void give_delegated(struct holdings *list, const struct inode *inode,
 		give_claims(list, &model, &note);
 }
 
-/*
- * Finds this lock among those that the client has described in its note. An
+/* Finds this lock among those that the client has described in its note. An
  * owner may hold one range and wait for another, so an entry that is held or
- * waiting like `lock` is preferred.
- */
+ * waiting like `lock` is preferred. */
 static bool find_claim(const struct note *note, const struct lock *lock,
 		       struct claim *found)
 {
@@ -199,11 +191,9 @@ struct delegation {
 	uint64_t ino; /* the inode that is shown for the whole delegation */
 };
 
-/*
- * Returns an inode to show for the whole delegation: its lowest existing inode
+/* Returns an inode to show for the whole delegation: its lowest existing inode
  * number. That is a directory, unless older files were moved into the delegated
- * directories.
- */
+ * directories. */
 static uint64_t first_inode(struct kv *kv, uint64_t hold)
 {
 	struct hold_run run = {0, 0};
@@ -240,10 +230,8 @@ static bool is_among(uint64_t ino, const uint64_t *inos, size_t count)
 	return false;
 }
 
-/*
- * Reports the sessions that wait for the delegation. Also reports its holder,
- * once for each inode that they wait for.
- */
+/* Reports the sessions that wait for the delegation. Also reports its holder,
+ * once for each inode that they wait for. */
 static void give_delegation(struct holdings *list, const struct delegation *d,
 			    uint64_t only_ino)
 {
@@ -268,10 +256,8 @@ static void give_delegation(struct holdings *list, const struct delegation *d,
 		give_changes(list, d->ino, d->holder, d->age_ns, false);
 }
 
-/*
- * Lists the directory delegations that delay others: those that are recalled,
- * and broken ones that still guard their inodes (guards.h).
- */
+/* Lists the directory delegations that delay others: those that are recalled,
+ * and broken ones that still guard their inodes (guards.h). */
 static void give_delegations(struct holdings *list, uint64_t only_ino)
 {
 	struct lapsed lapsed = {.number = 0};

@@ -1,5 +1,4 @@
-/*
- * Lists what sessions hold or wait for: locks, open deleted files, and
+/* Lists what sessions hold or wait for: locks, open deleted files, and
  * directories.
  *
  * The cluster's records say what is held. The clients' reports, called notes
@@ -16,8 +15,7 @@
 enum holding_kind {
 	HOLDING_RANGE = 0,
 	HOLDING_FLOCK = 1,
-	/*
-	 * A mount manages the file's locks itself, and has not reported them.
+	/* A mount manages the file's locks itself, and has not reported them.
 	 */
 	HOLDING_DELEGATION = 2,
 	HOLDING_DELETED = 3,
@@ -42,10 +40,8 @@ struct holdings {
 	void (*each)(void *ctx, const struct holding *holding);
 	void *ctx;
 	uint32_t work; /* count of records read and holdings reported */
-	/*
-	 * When the listing reaches a file whose locks one session manages
-	 * itself (a lock delegation), it stores that session here.
-	 */
+	/* When the listing reaches a file whose locks one session manages
+	 * itself (a lock delegation), it stores that session here. */
 	uint64_t borrower;
 };
 
@@ -58,10 +54,8 @@ struct holdings_cursor {
 	uint64_t second;
 };
 
-/*
- * Lists the locks of one inode, the mount that owns it (-o exclusive), and the
- * changes that wait there for a delegation.
- */
+/* Lists the locks of one inode, the mount that owns it (-o exclusive), and the
+ * changes that wait there for a delegation. */
 void holdings_of(struct holdings *list, uint64_t ino);
 
 /* Continues the listing of all holdings, file by file, until list->work reaches
@@ -69,8 +63,7 @@ void holdings_of(struct holdings *list, uint64_t ino);
 bool holdings_go_on(struct holdings *list, struct holdings_cursor *cursor,
 		    uint32_t work_max);
 
-/*
- * Returns true if the session has a lock, a lock delegation, an open file that
+/* Returns true if the session has a lock, a lock delegation, an open file that
  * the cluster keeps for it (a pin), or a broken delegation that delays others.
  */
 bool holdings_any(struct kv *kv, uint64_t session);

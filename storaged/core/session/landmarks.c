@@ -1,8 +1,6 @@
-/*
- * Remembers selected entries of this node's log ("landmarks"). Compares the
+/* Remembers selected entries of this node's log ("landmarks"). Compares the
  * latest entry that a client has seen with them, to detect a client that has
- * used another log.
- */
+ * used another log. */
 #include "storaged/core/session/landmarks.h"
 
 #include <sys/param.h>
@@ -59,12 +57,10 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 
 	if (!agree(seen, landmarks->latest))
 		return false;
-	/*
-	 * Compare the client's entry `seen` with the remembered entries, newest
+	/* Compare the client's entry `seen` with the remembered entries, newest
 	 * first. Stop at the first remembered entry that is not after `seen`.
 	 * If that entry can be in the same log as `seen`, all earlier ones can
-	 * too.
-	 */
+	 * too. */
 	for (uint64_t i = 1; i <= count; i++) {
 		const struct log_point point =
 			landmarks->points[(landmarks->added_count - i) %
@@ -78,11 +74,9 @@ static bool fits(const struct landmarks *landmarks, struct log_point seen)
 	return true;
 }
 
-/*
- * If the client's claim does not match this node's log, the verdict is only
+/* If the client's claim does not match this node's log, the verdict is only
  * UNSURE unless is_current is set. The reason is that this node may be out of
- * date. Its own log may then be the one that will be given up (E7).
- */
+ * date. Its own log may then be the one that will be given up (E7). */
 enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
 				       const struct landmarks_claim *claim,
 				       uint64_t applied_index, bool is_current)

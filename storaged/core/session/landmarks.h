@@ -1,5 +1,4 @@
-/*
- * Decides whether a client has used another cluster, or another history of this
+/* Decides whether a client has used another cluster, or another history of this
  * one (rule M10, MOUNT.md). Such a client's inode numbers would mean other
  * files here.
  *
@@ -24,20 +23,16 @@
 #include "common/log_point.h"
 
 #define LANDMARKS_MAX 256u
-/*
- * A session's number is the log index that opened it. Only for indexes below
+/* A session's number is the log index that opened it. Only for indexes below
  * this does the node remember whether they opened a session. That is enough,
  * because clients of a previous cluster appear only while the new cluster is
- * young.
- */
+ * young. */
 #define LANDMARKS_SESSION_INDEXES (1u << 20)
 
 /* Initially all zero. */
 struct landmarks {
-	/*
-	 * The cluster's random id; 0 if it is unknown, or if the cluster has
-	 * none.
-	 */
+	/* The cluster's random id; 0 if it is unknown, or if the cluster has
+	 * none. */
 	uint64_t lineage;
 	struct log_point latest;
 	struct log_point points[LANDMARKS_MAX]; /* a ring buffer */
@@ -46,18 +41,14 @@ struct landmarks {
 	uint8_t is_no_session[LANDMARKS_SESSION_INDEXES / 8];
 };
 
-/*
- * What a request says about its client's past: the cluster's id (lineage), and
+/* What a request says about its client's past: the cluster's id (lineage), and
  * the latest log entry that the client has seen. Zero means that the request
- * does not say.
- */
+ * does not say. */
 struct landmarks_claim {
 	uint64_t lineage;
 	struct log_point seen;
-	/*
-	 * A client of an older release sends neither `lineage` nor `seen`. Only
-	 * then is the client judged by these two fields.
-	 */
+	/* A client of an older release sends neither `lineage` nor `seen`. Only
+	 * then is the client judged by these two fields. */
 	uint64_t session;
 	uint64_t known_index;
 };
@@ -76,11 +67,9 @@ void landmarks_reach(struct landmarks *landmarks, struct log_point point);
 /* Records that the entry with this index did not open a session. */
 void landmarks_note_no_session(struct landmarks *landmarks, uint64_t index);
 
-/*
- * Decides whether the client's past belongs to this cluster's log. is_current
+/* Decides whether the client's past belongs to this cluster's log. is_current
  * is true if the node has applied all entries that were committed when the
- * request came.
- */
+ * request came. */
 enum landmarks_verdict landmarks_judge(const struct landmarks *landmarks,
 				       const struct landmarks_claim *claim,
 				       uint64_t applied_index, bool is_current);

@@ -1,8 +1,6 @@
-/*
- * Stores lapsed delegations: those that a mount has lost, but whose changes it
+/* Stores lapsed delegations: those that a mount has lost, but whose changes it
  * may still send late. Also records which other sessions have changed their
- * inodes since.
- */
+ * inodes since. */
 #include "storaged/core/session/lapsed.h"
 
 #include <string.h>
@@ -14,32 +12,25 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/session_record.h"
 
-/*
- * Size of the fixed part of a stored struct lapsed. One more byte follows if
- * is_whole is set.
- */
+/* Size of the fixed part of a stored struct lapsed. One more byte follows if
+ * is_whole is set. */
 #define LAPSED_BYTES (28u + COMMAND_LABEL_MAX)
-/*
- * Size of `guardian` and admits_removals, which follow if `guardian` is not 0.
+/* Size of `guardian` and admits_removals, which follow if `guardian` is not 0.
  */
 #define GUARD_BYTES 9u
 /* Size of began_file_ns, which is stored last, and only if it is not 0. */
 #define BEGAN_BYTES 8u
 #define ANY_INODE   0u
-/*
- * A lapsed delegation with is_whole does not record other sessions' changes per
+/* A lapsed delegation with is_whole does not record other sessions' changes per
  * inode. It uses two pseudo inode numbers instead. EXCUSED records the changes
  * that were allowed not to wait for the delegation. ANY_INODE records all other
- * changes.
- */
+ * changes. */
 #define EXCUSED		 1u
 #define SEVERAL_SESSIONS UINT64_MAX
 
-/*
- * A new snapshot reports each lost delegation whose unsent changes it may lack.
+/* A new snapshot reports each lost delegation whose unsent changes it may lack.
  * If the cluster would refuse those changes anyway, the delegation is reported
- * only for this long after its loss.
- */
+ * only for this long after its loss. */
 #define SPOILED_TOLD_NS (3600 * NS_PER_SEC)
 
 /* --- records --- */
@@ -145,10 +136,8 @@ bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 	       memcmp(label, lapsed->label, sizeof(label)) == 0;
 }
 
-/*
- * began_ns is limited to now_file_ns. Cluster time can be set back, so a
- * delegation can appear to have begun in the future.
- */
+/* began_ns is limited to now_file_ns. Cluster time can be set back, so a
+ * delegation can appear to have begun in the future. */
 struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
 				    int64_t now_file_ns)
 {
@@ -199,8 +188,7 @@ static void expire(struct apply *a, uint64_t number)
 	hold_records_end(a, number);
 }
 
-/*
- * At most LAPSED_MAX lapsed (broken) delegations are kept. At that limit, this
+/* At most LAPSED_MAX lapsed (broken) delegations are kept. At that limit, this
  * ends an old one to make room for `next`.
  *
  * It prefers the oldest one of the same client, so that one client cannot push
@@ -229,10 +217,8 @@ static void make_room(struct apply *a, const struct lapsed *next)
 		expire(a, oldest_own != 0 ? oldest_own : oldest);
 }
 
-/*
- * meta.hold_count does not change here, because it counts lapsed delegations
- * too.
- */
+/* meta.hold_count does not change here, because it counts lapsed delegations
+ * too. */
 void lapsed_begin(struct apply *a, const struct hold *hold)
 {
 	struct lapsed lapsed;
@@ -305,10 +291,8 @@ struct lapsed_subjects lapsed_subjects_of(const struct apply *a)
 	return subjects;
 }
 
-/*
- * Returns the session that has changed the inode since the delegation `number`
- * was broken. Returns SEVERAL_SESSIONS for more than one, and 0 for none.
- */
+/* Returns the session that has changed the inode since the delegation `number`
+ * was broken. Returns SEVERAL_SESSIONS for more than one, and 0 for none. */
 static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
 {
 	struct bytes value;
@@ -324,12 +308,10 @@ static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
 	return reader_u64le(&r);
 }
 
-/*
- * Records that the command's session has changed an inode of the broken
+/* Records that the command's session has changed an inode of the broken
  * delegation `number`. The record names the session, because the delegation's
  * own client may have made the change in a new session. That would be no
- * conflict.
- */
+ * conflict. */
 static void add_changer(struct apply *a, uint64_t number, uint64_t ino)
 {
 	const uint64_t earlier = load_changer(a->kv, number, ino);
@@ -353,11 +335,9 @@ static uint64_t row_of(const struct apply *a, const struct lapsed *lapsed,
 	return lapsed_lets_remove(lapsed, a->command) ? EXCUSED : ANY_INODE;
 }
 
-/*
- * If the command changed the inode, records that in each broken delegation that
+/* If the command changed the inode, records that in each broken delegation that
  * includes it. Opens and access times do not change the inode's version, so
- * they do not count as changes.
- */
+ * they do not count as changes. */
 static void note_inode(struct apply *a, uint64_t ino, bool is_file_subject)
 {
 	const struct hold_run run = {ino, ino};
@@ -403,12 +383,10 @@ bool lapsed_is_spoiled(const struct apply *a, const struct lapsed *lapsed)
 		!lapsed_guards(a->kv, lapsed));
 }
 
-/*
- * Some lapsed delegations are skipped. If another session has made a
+/* Some lapsed delegations are skipped. If another session has made a
  * conflicting change, the delegation's unsent changes will never be applied,
  * and its host may never return it. Such a delegation is reported only for
- * SPOILED_TOLD_NS after it lapsed.
- */
+ * SPOILED_TOLD_NS after it lapsed. */
 bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
 {
 	while (lapsed_next(kv, lapsed))
@@ -418,11 +396,9 @@ bool lapsed_next_unsent(struct kv *kv, int64_t now_ts_ns, struct lapsed *lapsed)
 	return false;
 }
 
-/*
- * A delegation under which no change was ever applied (done is 0) delays no
+/* A delegation under which no change was ever applied (done is 0) delays no
  * write. Its holder may not know that it has the delegation, and would never
- * return it.
- */
+ * return it. */
 enum rfs_err lapsed_admit_write(const struct apply *a)
 {
 	const struct hold_run run = {a->command->ino, a->command->ino};

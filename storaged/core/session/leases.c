@@ -103,10 +103,8 @@ static uint64_t writer_session(const struct command *command)
 	return command_has_seq(command->op) ? command->session : NO_SESSION;
 }
 
-/*
- * Advances *writer to the next record of a session that waits to change leased
- * inodes; start with number 0. Returns false at the end.
- */
+/* Advances *writer to the next record of a session that waits to change leased
+ * inodes; start with number 0. Returns false at the end. */
 static bool next_writer(struct kv *kv, struct hold *writer)
 {
 	while (hold_records_next(kv, writer))
@@ -198,11 +196,9 @@ size_t leases_awaited(struct kv *kv, const struct hold *lease,
 
 /* --- taking and ending --- */
 
-/*
- * Adds a range of inode numbers to the lease, except those that other sessions
+/* Adds a range of inode numbers to the lease, except those that other sessions
  * wait to change. Those are skipped, not removed afterwards: the lease may
- * include one of them already, and must keep it until the mount returns it.
- */
+ * include one of them already, and must keep it until the mount returns it. */
 static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
 		    bool has_writers)
 {
@@ -221,10 +217,8 @@ static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
 	}
 }
 
-/*
- * The command has just added inode numbers to `lease`. This function removes
- * those of them again that belong to the delegation `hold`.
- */
+/* The command has just added inode numbers to `lease`. This function removes
+ * those of them again that belong to the delegation `hold`. */
 static void leave_held(struct apply *a, struct hold *lease, uint64_t hold)
 {
 	struct hold_run held;
@@ -276,8 +270,7 @@ enum rfs_err leases_take(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * delegations_admit() has already recalled other sessions' leases and
+/* delegations_admit() has already recalled other sessions' leases and
  * delegations of the file.
  *
  * If the session's own file delegation is being recalled, the file is not added

@@ -39,57 +39,44 @@
 /* Extra time for replies that are on their way to the kernel. */
 #define LEASES_MARGIN_NS INT64_C(250000000)
 
-/*
- * After this time on a mount's CLOCK_MONOTONIC_RAW, all attributes that its
+/* After this time on a mount's CLOCK_MONOTONIC_RAW, all attributes that its
  * kernel has cached under a lease have expired. The kernel measures its
  * timeouts on a clock that a time daemon may slow down. That uses up to 117 ms
- * of LEASES_MARGIN_NS.
- */
+ * of LEASES_MARGIN_NS. */
 #define LEASES_LAPSE_NS (LEASES_TIMEOUT_NS + LEASES_MARGIN_NS)
 
-/*
- * How long a node waits before it breaks a recalled lease. This is
+/* How long a node waits before it breaks a recalled lease. This is
  * LEASES_LAPSE_NS, lengthened because the node's clock may run faster than the
- * mount's.
- */
+ * mount's. */
 #define LEASES_BREAK_NS oscillator_most_ns(LEASES_LAPSE_NS)
 
-/*
- * A lease with this many separate ranges of inode numbers accepts no more
- * inodes.
- */
+/* A lease with this many separate ranges of inode numbers accepts no more
+ * inodes. */
 #define LEASES_ROWS_MAX	     262144u
 #define LEASES_FILE_ROWS_MAX 1024u /* the limit for a file delegation */
 
-/*
- * Apply COMMAND_LEASE, _LEASE_RETURN and _LEASE_BREAK (command.h). They add
+/* Apply COMMAND_LEASE, _LEASE_RETURN and _LEASE_BREAK (command.h). They add
  * inodes to a session's lease, remove inodes from it, and end the leases whose
- * recall is overdue.
- */
+ * recall is overdue. */
 enum rfs_err leases_take(struct apply *a);
 enum rfs_err leases_return(struct apply *a);
 enum rfs_err leases_break(struct apply *a);
 
-/*
- * Applies COMMAND_HOLD_FILE: gives the session exclusive use of one file (a
- * file delegation).
- */
+/* Applies COMMAND_HOLD_FILE: gives the session exclusive use of one file (a
+ * file delegation). */
 enum rfs_err leases_take_file(struct apply *a);
 
 /* Recalls the inode `wanted` of a lease, or the whole lease if `wanted` is
  * 0. */
 void leases_recall(struct apply *a, struct hold *lease, uint64_t wanted);
 
-/*
- * Recalls the leases that other sessions have on these inodes. Returns true if
+/* Recalls the leases that other sessions have on these inodes. Returns true if
  * there is such a lease. `yields` may be NULL. *yields is set if one of these
- * leases gives waiting writers priority over new leases (hold.yields).
- */
+ * leases gives waiting writers priority over new leases (hold.yields). */
 bool leases_claim(struct apply *a, const struct hold_run *runs, size_t count,
 		  bool *yields);
 
-/*
- * Recalls other sessions' leases on inodes that the command will change.
+/* Recalls other sessions' leases on inodes that the command will change.
  * Returns true if the command must wait. If such a lease has hold.yields, the
  * session is also recorded as waiting, which blocks new leases on these inodes.
  */

@@ -1,5 +1,4 @@
-/*
- * Stores claims. A claim lets a mount get its locks on a file back after its
+/* Stores claims. A claim lets a mount get its locks on a file back after its
  * session has expired. There is one record for each file and expired session.
  */
 #include "storaged/core/session/lock_claims.h"
@@ -12,15 +11,12 @@
 struct claim {
 	uint64_t ino;
 	uint64_t session;
-	/*
-	 * The mount's new session that got the locks back; 0 if none has yet.
+	/* The mount's new session that got the locks back; 0 if none has yet.
 	 */
 	uint64_t heir;
 	uint32_t change_count;
-	/*
-	 * The locks that were granted on the file since `session` expired.
-	 * Their owners are not stored, so they may overlap.
-	 */
+	/* The locks that were granted on the file since `session` expired.
+	 * Their owners are not stored, so they may overlap. */
 	struct locktable taken;
 };
 
@@ -89,10 +85,8 @@ static bool covers(const struct lock *wide, const struct lock *lock)
 	       (wide->exclusive || !lock->exclusive);
 }
 
-/*
- * Adds the lock to *taken, unless a listed lock covers it. Returns false if the
- * list is full.
- */
+/* Adds the lock to *taken, unless a listed lock covers it. Returns false if the
+ * list is full. */
 static bool add_taken(struct locktable *taken, const struct lock *lock)
 {
 	for (size_t i = 0; i < taken->count; i++)
@@ -108,8 +102,7 @@ static bool add_taken(struct locktable *taken, const struct lock *lock)
 	return true;
 }
 
-/*
- * A claim is an expired session's right to get its locks on a file back. This
+/* A claim is an expired session's right to get its locks on a file back. This
  * function records in the claim the locks that `table` grants. Returns false if
  * the claim must end.
  *

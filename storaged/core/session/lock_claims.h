@@ -1,5 +1,4 @@
-/*
- * Lets a mount get its file locks back after its session has expired, if no
+/* Lets a mount get its file locks back after its session has expired, if no
  * other client has taken them (rule F49, STORAGE.md). The cluster keeps a
  * "claim" for this, one for each file.
  *
@@ -21,29 +20,23 @@
 #include "storaged/core/apply.h"
 
 #define LOCK_CLAIMS_CHANGES_MAX 256u
-/*
- * A claim lists the locks that were granted on its file since the session
- * expired. The claim ends if that list would grow beyond this length.
- */
+/* A claim lists the locks that were granted on its file since the session
+ * expired. The claim ends if that list would grow beyond this length. */
 #define LOCK_CLAIMS_LOCKS_MAX 64u
 
 void lock_claims_add(struct apply *a, uint64_t ino, uint64_t session);
 
-/*
- * Records newly granted locks in the file's claims. Call it after each change
- * of the file's lock table.
- */
+/* Records newly granted locks in the file's claims. Call it after each change
+ * of the file's lock table. */
 void lock_claims_note(struct apply *a, uint64_t ino,
 		      const struct locktable *table);
 
 RFS_MUST_USE bool lock_claims_exist(struct kv *kv, uint64_t ino);
 
-/*
- * For COMMAND_LOCK_RECLAIM: lets the command's session take over the locks of
+/* For COMMAND_LOCK_RECLAIM: lets the command's session take over the locks of
  * the expired session. Returns EXIST if it has done so already. Returns LOCKED
  * if that session left no claim on the file, or if a wanted lock conflicts with
- * one that was taken since the expiry.
- */
+ * one that was taken since the expiry. */
 RFS_MUST_USE enum rfs_err lock_claims_redeem(struct apply *a,
 					     const struct locktable *wanted);
 

@@ -1,8 +1,6 @@
-/*
- * Stores file locks. Each locked file has a record with its locks. An index
+/* Stores file locks. Each locked file has a record with its locks. An index
  * with a record for each session and file finds the locks of a session that has
- * ended.
- */
+ * ended. */
 #include "storaged/core/session/locks.h"
 
 #include <stdlib.h>
@@ -61,8 +59,7 @@ static void save(struct apply *a, uint64_t ino,
 	a->effects->locks_ino = ino;
 	lock_claims_note(a, ino, &record->table);
 	if (record->borrower == 0 && record->table.count == 0) {
-		/*
-		 * The file has no locks now, so delete its record. After an
+		/* The file has no locks now, so delete its record. After an
 		 * unlock or a cancelled wait, there may be no record to delete.
 		 */
 		if (kv_get(a->kv, key_number(&key, KEY_LOCKS, ino), &old) ==
@@ -97,10 +94,8 @@ bool locks_concern(struct kv *kv, uint64_t session, uint64_t ino)
 	       RFS_ERR_OK;
 }
 
-/*
- * Updates the index record that says that this session has locks on this file,
- * so that it agrees with *record.
- */
+/* Updates the index record that says that this session has locks on this file,
+ * so that it agrees with *record. */
 static void note_session(struct apply *a, uint64_t session, uint64_t ino,
 			 const struct locks_record *record)
 {
@@ -255,11 +250,9 @@ static bool read_lock(const struct command *command, struct lock *lock)
 	return good;
 }
 
-/*
- * Asks the session that manages this file's locks itself (the borrower) to give
+/* Asks the session that manages this file's locks itself (the borrower) to give
  * them back, and returns BUSY. BUSY is not recorded as an answer, so the same
- * command can be tried again.
- */
+ * command can be tried again. */
 static enum rfs_err recall(struct apply *a, struct locks_record *record)
 {
 	struct key key;
@@ -334,10 +327,8 @@ enum rfs_err locks_change(struct apply *a)
 	return settled(a, err);
 }
 
-/*
- * Lets the session manage the file's locks by itself (a lock delegation). This
- * is granted only if nobody holds or waits for a lock of the file.
- */
+/* Lets the session manage the file's locks by itself (a lock delegation). This
+ * is granted only if nobody holds or waits for a lock of the file. */
 enum rfs_err locks_borrow(struct apply *a)
 {
 	const uint64_t session = a->command->session, ino = a->command->ino;
@@ -366,10 +357,8 @@ enum rfs_err locks_borrow(struct apply *a)
 	return settled(a, err);
 }
 
-/*
- * Prepares a lock table that a mount has handed back. Each lock gets the
- * command's session, and each waiting request gets a new ticket number.
- */
+/* Prepares a lock table that a mount has handed back. Each lock gets the
+ * command's session, and each waiting request gets a new ticket number. */
 static void adopt(struct apply *a, struct locktable *table)
 {
 	for (size_t i = 0; i < table->count; i++) {
@@ -409,11 +398,9 @@ enum rfs_err locks_return(struct apply *a)
 	return settled(a, err);
 }
 
-/*
- * Replaces all locks and waits of the session with the listed locks. If
+/* Replaces all locks and waits of the session with the listed locks. If
  * may_borrow is set and no other session uses the file's locks, the session
- * instead gets the right to manage them itself (a lock delegation).
- */
+ * instead gets the right to manage them itself (a lock delegation). */
 static enum rfs_err restate(struct apply *a, struct locks_record *record,
 			    const struct locktable *listed, bool may_borrow)
 {
@@ -481,11 +468,9 @@ static bool first_file(struct kv *kv, uint64_t session, uint64_t *ino)
 	       key_is_pair(found, KEY_LOCKER, session, ino);
 }
 
-/*
- * Queues the session for locks_reap(). The record in that queue has a one-byte
+/* Queues the session for locks_reap(). The record in that queue has a one-byte
  * value if the mount may get these locks back later (lock_claims.h). Otherwise
- * its value is empty.
- */
+ * its value is empty. */
 void locks_end_session(struct apply *a, uint64_t session)
 {
 	static const uint8_t claims = 1;
@@ -561,11 +546,9 @@ void locks_erase(struct apply *a, uint64_t ino)
 		for (size_t i = 0; i < record.table.count; i++) {
 			const uint64_t session = record.table.locks[i].session;
 
-			/*
-			 * The index has one record for all locks of a session
+			/* The index has one record for all locks of a session
 			 * on this file. An earlier turn of this loop may have
-			 * deleted it already.
-			 */
+			 * deleted it already. */
 			if (locks_concern(a->kv, session, ino))
 				kv_del(a->kv, key_pair(&key, KEY_LOCKER,
 						       session, ino));
@@ -607,11 +590,9 @@ static void give_up_ended(struct apply *a, uint64_t ino)
 			give_up(a, session, ino);
 }
 
-/*
- * Checks that the command's session may take over the locks of the expired
+/* Checks that the command's session may take over the locks of the expired
  * session command->target. Both must have the same label (client name), because
- * file permissions are not checked here.
- */
+ * file permissions are not checked here. */
 static enum rfs_err check_heir(struct apply *a)
 {
 	struct session heir;
@@ -629,8 +610,7 @@ static enum rfs_err check_heir(struct apply *a)
 		       : RFS_ERR_LOCKED;
 }
 
-/*
- * A mount's session has expired, and its new session asks to get the `listed`
+/* A mount's session has expired, and its new session asks to get the `listed`
  * locks back. lock_claims.h keeps a record of the locks that may be claimed.
  * That record lacks any locks that the mount has got back in another session
  * meanwhile. So this function also checks the file's present locks.

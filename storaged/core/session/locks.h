@@ -20,19 +20,15 @@
 #include "common/locktable.h"
 #include "storaged/core/apply.h"
 
-/*
- * A waiting lock request is identified by a ticket. The ticket is the log index
+/* A waiting lock request is identified by a ticket. The ticket is the log index
  * of the request's entry, shifted left by this many bits. For a COMMAND_LOCK,
  * the low bits are 0. A mount that returns a lock delegation sends many locks
- * in one entry; the low bits then number those locks, from 1.
- */
+ * in one entry; the low bits then number those locks, from 1. */
 #define LOCKS_TICKET_BITS 12u
 
-/*
- * These apply the lock commands (command.h), in this order: change one lock;
+/* These apply the lock commands (command.h), in this order: change one lock;
  * delegate a file's locks to a session; take them back; replace a session's
- * locks with a list; restore the locks of an expired session.
- */
+ * locks with a list; restore the locks of an expired session. */
 enum rfs_err locks_change(struct apply *a);
 enum rfs_err locks_borrow(struct apply *a);
 enum rfs_err locks_return(struct apply *a);
@@ -54,15 +50,11 @@ void locks_erase(struct apply *a, uint64_t ino);
 
 /* The lock state of one file. */
 struct locks_record {
-	/*
-	 * The session that manages the file's locks by itself (a lock
-	 * delegation), or 0.
-	 */
+	/* The session that manages the file's locks by itself (a lock
+	 * delegation), or 0. */
 	uint64_t borrower;
-	/*
-	 * True if the session in `borrower` was asked to return its lock
-	 * delegation.
-	 */
+	/* True if the session in `borrower` was asked to return its lock
+	 * delegation. */
 	bool recalled;
 	struct locktable table; /* empty while there is a borrower */
 };

@@ -1,18 +1,14 @@
-/*
- * Stores notes: clients' reports on which processes lock a file or have it
+/* Stores notes: clients' reports on which processes lock a file or have it
  * open. Each note gets the log time, and goes into the record of the lock or
- * open file.
- */
+ * open file. */
 #include "storaged/core/session/notes.h"
 
 #include <stdlib.h>
 
 #include "storaged/core/session/profiles.h"
 
-/*
- * The most bytes of a record, without the note's list of locks or opens
- * (claims).
- */
+/* The most bytes of a record, without the note's list of locks or opens
+ * (claims). */
 #define HEAD_MAX_BYTES	  320u
 #define WAITERS_MAX_BYTES 16384u
 
@@ -147,11 +143,9 @@ void notes_grant(struct apply *a, uint64_t session, uint64_t ino)
 	save(a->kv, &record);
 }
 
-/*
- * Replaces the session's stored report (note) on this file. If the new note has
+/* Replaces the session's stored report (note) on this file. If the new note has
  * no file name, the old name stays, because a mount forgets names when its
- * process is replaced.
- */
+ * process is replaced. */
 static void replace(struct apply *a, uint64_t ino, struct note note)
 {
 	struct record record =
@@ -208,10 +202,8 @@ bool notes_next_waiter(struct reader *r, int64_t now_ts_ns, uint64_t *session,
 	return false;
 }
 
-/*
- * Appends a waiting session and its note to *list. If they do not fit, the list
- * is left unchanged.
- */
+/* Appends a waiting session and its note to *list. If they do not fit, the list
+ * is left unchanged. */
 static void write_waiter(struct writer *list, uint64_t session,
 			 const struct note *note)
 {

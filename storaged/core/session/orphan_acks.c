@@ -1,9 +1,7 @@
-/*
- * Records up to which log index each mount's session has acknowledged removed
+/* Records up to which log index each mount's session has acknowledged removed
  * files, by saying which of them it has open (orphan_acks.h). Each such session
  * has two records. The key of one is the session. The key of the other begins
- * with the acknowledged index, so one seek finds the slowest session.
- */
+ * with the acknowledged index, so one seek finds the slowest session. */
 #include "storaged/core/session/orphan_acks.h"
 
 #include "storaged/core/command_fields.h"

@@ -1,5 +1,4 @@
-/*
- * Keeps a removed file (an orphan) until every mount has had the chance to say
+/* Keeps a removed file (an orphan) until every mount has had the chance to say
  * that it has the file open.
  *
  * A mount opens and closes files without a log entry. Its session is called a
@@ -17,29 +16,21 @@
 
 #include "storaged/core/apply.h"
 
-/*
- * Makes the session that this entry opens a tracking session: one that must
- * acknowledge removed files before they are deleted.
- */
+/* Makes the session that this entry opens a tracking session: one that must
+ * acknowledge removed files before they are deleted. */
 void orphan_acks_add(struct apply *a, uint64_t session);
 
-/*
- * Stops waiting for the session to acknowledge removed files. Call this when
- * any session ends, whether it is a tracking session or not.
- */
+/* Stops waiting for the session to acknowledge removed files. Call this when
+ * any session ends, whether it is a tracking session or not. */
 void orphan_acks_remove(struct apply *a, uint64_t session);
 
-/*
- * Applies COMMAND_SETTLE: the session acknowledges all removals of files up to
+/* Applies COMMAND_SETTLE: the session acknowledges all removals of files up to
  * a log index. Returns NO_SESSION if the session has ended. Returns INVALID if
  * orphan_acks_add() was not called for the session, or if the index is not
- * before this entry.
- */
+ * before this entry. */
 enum rfs_err orphan_acks_settle(struct apply *a);
-/*
- * Records that `session` has acknowledged all removals up to the log index
- * `target`. The errors are those of orphan_acks_settle().
- */
+/* Records that `session` has acknowledged all removals up to the log index
+ * `target`. The errors are those of orphan_acks_settle(). */
 enum rfs_err orphan_acks_advance(struct apply *a, uint64_t session,
 				 uint64_t target);
 

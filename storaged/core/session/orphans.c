@@ -34,11 +34,9 @@ static void mark_settled(struct apply *a, uint64_t ino)
 	kv_put(a->kv, key_number(&key, KEY_ORPHAN, ino), (struct bytes){0});
 }
 
-/*
- * Returns the key of a removed file that some mount has not acknowledged yet.
+/* Returns the key of a removed file that some mount has not acknowledged yet.
  * `part` is the position of the removal in its batch. The key is unique,
- * because one command removes the last name of at most one inode.
- */
+ * because one command removes the last name of at most one inode. */
 static struct bytes unsettled_key(struct key *key, uint64_t index,
 				  uint64_t part)
 {
@@ -97,10 +95,8 @@ void orphans_drop(struct apply *a, struct inode *inode)
 	apply_save(a, inode);
 }
 
-/*
- * Returns how many times the session has the inode open, according to its pin
- * record; 0 if there is no such record.
- */
+/* Returns how many times the session has the inode open, according to its pin
+ * record; 0 if there is no such record. */
 static uint32_t pin_load(struct kv *kv, uint64_t session, uint64_t ino)
 {
 	struct key key;
@@ -156,11 +152,9 @@ enum rfs_err orphans_open(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Erases the record that the session has the inode open (its pin). Deletes the
+/* Erases the record that the session has the inode open (its pin). Deletes the
  * inode if it has no name and no other pin, and all mounts have acknowledged
- * its removal.
- */
+ * its removal. */
 static void pin_erase(struct apply *a, uint64_t session, uint64_t ino)
 {
 	struct inode inode;
@@ -240,10 +234,8 @@ bool orphans_decode(struct kv *kv, struct bytes value, uint64_t *ino)
 	return !r.bad;
 }
 
-/*
- * Finds the oldest removed file that is still listed as unacknowledged. Returns
- * true if every mount's session has acknowledged its removal by now.
- */
+/* Finds the oldest removed file that is still listed as unacknowledged. Returns
+ * true if every mount's session has acknowledged its removal by now. */
 static bool find_settled(struct kv *kv, uint64_t *index, uint64_t *part,
 			 uint64_t *ino)
 {

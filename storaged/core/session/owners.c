@@ -63,11 +63,9 @@ static enum rfs_err take(struct apply *a, const struct owner_record *owner)
 	return RFS_ERR_LOCKED;
 }
 
-/*
- * The directory's owner has opened a new session; move the ownership to that
+/* The directory's owner has opened a new session; move the ownership to that
  * session. A delayed request may come from an older session of the same owner.
- * Such a request fails with STALE.
- */
+ * Such a request fails with STALE. */
 static enum rfs_err confirm(struct apply *a, const struct owner_record *owner)
 {
 	if (owner->token != a->command->target)

@@ -1,5 +1,4 @@
-/*
- * Records which mount owns a directory (mount option "exclusive"). After a
+/* Records which mount owns a directory (mount option "exclusive"). After a
  * mount has taken a directory, no change of an earlier owner takes effect (rule
  * F39).
  *
@@ -26,23 +25,17 @@ struct owner_record {
 	struct bytes host;
 };
 
-/*
- * Loads the record of the mount that owns the directory. Returns NOENT if the
- * directory never had an owner, CORRUPT, or the error of kv.
- */
+/* Loads the record of the mount that owns the directory. Returns NOENT if the
+ * directory never had an owner, CORRUPT, or the error of kv. */
 RFS_MUST_USE enum rfs_err owners_load(struct kv *kv, uint64_t dir,
 				      struct owner_record *owner);
 
-/*
- * Applies COMMAND_OWN: makes a mount the directory's owner, or moves its
- * ownership to its new session.
- */
+/* Applies COMMAND_OWN: makes a mount the directory's owner, or moves its
+ * ownership to its new session. */
 enum rfs_err owners_apply(struct apply *a);
 
-/*
- * Deletes the directory's owner record, if any. Call it when the directory is
- * destroyed.
- */
+/* Deletes the directory's owner record, if any. Call it when the directory is
+ * destroyed. */
 void owners_erase(struct apply *a, uint64_t dir);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Encodes, loads and saves profiles. A profile says who a session's client is,
- * and whether the client is banned (fenced).
- */
+/* Encodes, loads and saves profiles. A profile says who a session's client is,
+ * and whether the client is banned (fenced). */
 #include "storaged/core/session/profiles.h"
 
 #include <sys/param.h>

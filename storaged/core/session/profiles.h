@@ -1,5 +1,4 @@
-/*
- * A session's profile says who its client is. It also says whether the client
+/* A session's profile says who its client is. It also says whether the client
  * has answered the latest "roll call", a request to list its locks and open
  * files. The profile is separate from the session's record, because every
  * command reads that record.
@@ -19,18 +18,14 @@ struct profile {
 	bool is_fenced;
 	uint64_t called_index;
 	uint64_t answered_index;
-	/*
-	 * Log times of the session's opening and last renewal. They are set
-	 * only once the session has ended.
-	 */
+	/* Log times of the session's opening and last renewal. They are set
+	 * only once the session has ended. */
 	int64_t opened_ts_ns;
 	int64_t renewed_ts_ns;
 	/* These point into kv, like values of kv_get(). */
 	struct bytes label;
-	/*
-	 * The client's description of itself: an encoded ClientInfo message,
-	 * which the core does not parse.
-	 */
+	/* The client's description of itself: an encoded ClientInfo message,
+	 * which the core does not parse. */
 	struct bytes client;
 };
 
@@ -51,18 +46,14 @@ void profiles_describe(struct apply *a, uint64_t session);
 void profiles_keep(struct kv *kv, struct profile *profile,
 		   const struct session *session);
 
-/*
- * Removes the session's profile, unless an administrator has banned (fenced)
- * its client.
- */
+/* Removes the session's profile, unless an administrator has banned (fenced)
+ * its client. */
 void profiles_forget(struct kv *kv, uint64_t session);
 
 RFS_MUST_USE bool profiles_is_fenced(struct kv *kv, uint64_t session);
 
-/*
- * Applies COMMAND_CALL_SESSIONS, which asks the listed sessions to report their
- * locks and open files.
- */
+/* Applies COMMAND_CALL_SESSIONS, which asks the listed sessions to report their
+ * locks and open files. */
 enum rfs_err profiles_call(struct apply *a);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Reserves room in quotas for directory delegations ("holds"), and subtracts
+/* Reserves room in quotas for directory delegations ("holds"), and subtracts
  * each delegated change from that room. Recalls the delegations when another
- * command needs the room.
- */
+ * command needs the room. */
 #include "storaged/core/session/reservations.h"
 
 #include <sys/param.h>
@@ -15,11 +13,9 @@
 
 /* --- which directories may be delegated while quotas exist --- */
 
-/*
- * Returns true while existing files are still being added to some quota's
+/* Returns true while existing files are still being added to some quota's
  * usage. No delegation is granted then, because that counting raises the usage
- * without checking the limit, and moves inodes to other quotas.
- */
+ * without checking the limit, and moves inodes to other quotas. */
 static bool is_counting(const struct apply *a)
 {
 	return !a->meta.bounded || deferred_has(a->kv, DEFERRED_DIR) ||
@@ -97,8 +93,7 @@ struct measure {
 	uint64_t any;
 };
 
-/*
- * Computes how much room to reserve for a delegation. Returns false if less
+/* Computes how much room to reserve for a delegation. Returns false if less
  * room is left than is needed. Half of the free room stays for other sessions,
  * so that they must recall the delegation only when the quota is nearly full.
  */
@@ -171,11 +166,9 @@ enum rfs_err reservations_make(struct apply *a)
 
 /* --- paying --- */
 
-/*
- * Loads the quota that *amount names into *ledger. Sets amount->files to 0 if
+/* Loads the quota that *amount names into *ledger. Sets amount->files to 0 if
  * that quota does not limit files, and likewise amount->bytes. Returns false if
- * the quota does not exist, or if both amounts are now 0.
- */
+ * the quota does not exist, or if both amounts are now 0. */
 static bool limit(struct kv *kv, struct reservation *amount,
 		  struct quota_usage *ledger)
 {

@@ -1,5 +1,4 @@
-/*
- * Keeps quotas exact under directory delegations (delegations.h; rules H10 and
+/* Keeps quotas exact under directory delegations (delegations.h; rules H10 and
  * H11 of MOUNT.md).
  *
  * The mount that has a delegation, the holder, reports a change as done before
@@ -27,21 +26,17 @@
 
 #include "storaged/core/record/reservation.h"
 
-/*
- * One COMMAND_RESERVE gets half of the quota's free room, up to these limits.
- * It gets more if the mount needs more at once.
- */
+/* One COMMAND_RESERVE gets half of the quota's free room, up to these limits.
+ * It gets more if the mount needs more at once. */
 #define RESERVATIONS_STEP_FILES 4096u
 #define RESERVATIONS_STEP_BYTES (UINT64_C(32) << 20)
 
 /* The most quotas in which one delegation can reserve room. */
 #define RESERVATIONS_MAX 256u
 
-/*
- * After a command has had to wait for reserved room in a quota, that quota
+/* After a command has had to wait for reserved room in a quota, that quota
  * grants no new reservation for this long. Otherwise mounts with delegations
- * could starve that command.
- */
+ * could starve that command. */
 #define RESERVATIONS_PAUSE_NS INT64_C(1000000000)
 
 /* The result's value of a RESERVE has the granted bytes in its low
@@ -52,10 +47,8 @@
 #define RESERVATIONS_ANY_BYTES	((UINT64_C(1) << RESERVATIONS_BYTES_BITS) - 1)
 #define RESERVATIONS_ANY_FILES	(UINT64_MAX >> RESERVATIONS_BYTES_BITS)
 
-/*
- * Why a directory cannot be delegated: the result's value when a COMMAND_HOLD
- * with HOLD_RESERVING gets NOTSUP. These numbers must not change.
- */
+/* Why a directory cannot be delegated: the result's value when a COMMAND_HOLD
+ * with HOLD_RESERVING gets NOTSUP. These numbers must not change. */
 enum reservations_obstacle {
 	RESERVATIONS_OTHER = 0,
 	RESERVATIONS_TOO_MANY_NAMES = 1,
@@ -64,15 +57,12 @@ enum reservations_obstacle {
 	RESERVATIONS_FOREIGN_FILE = 3,
 };
 
-/*
- * Returns OK if a COMMAND_HOLD with HOLD_RESERVING may get a delegation of its
+/* Returns OK if a COMMAND_HOLD with HOLD_RESERVING may get a delegation of its
  * directory. Otherwise returns NOTSUP, with an enum reservations_obstacle as
- * the result's value.
- */
+ * the result's value. */
 RFS_MUST_USE enum rfs_err reservations_admit_hold(struct apply *a);
 
-/*
- * Returns true if `dir` contains a file that counts for another quota than
+/* Returns true if `dir` contains a file that counts for another quota than
  * `dir` does. It examines only the next DELEGATIONS_NAMES_MAX names after the
  * readdir cookie.
  *
@@ -84,30 +74,22 @@ RFS_MUST_USE bool reservations_has_foreign_file(struct kv *kv,
 						const struct inode *dir,
 						uint64_t cookie);
 
-/*
- * Applies COMMAND_RESERVE: sets room in one quota aside for a delegation
- * (command.h).
- */
+/* Applies COMMAND_RESERVE: sets room in one quota aside for a delegation
+ * (command.h). */
 enum rfs_err reservations_make(struct apply *a);
 
-/*
- * Runs a->command, one change in a batch under the delegation `hold`. If the
+/* Runs a->command, one change in a batch under the delegation `hold`. If the
  * delegation has reserved enough room, the change uses that room and no quota
- * refuses it.
- */
+ * refuses it. */
 enum rfs_err reservations_run_part(struct apply *a, uint64_t hold);
 
-/*
- * If the command would move an inode that is delegated to its own session into
+/* If the command would move an inode that is delegated to its own session into
  * another quota, recalls that delegation and returns HELD. Otherwise the mount
- * would not know the inode's new quota.
- */
+ * would not know the inode's new quota. */
 RFS_MUST_USE enum rfs_err reservations_admit_move(struct apply *a);
 
-/*
- * The command waits for room in the quotas a->awaited_quota and a->awaited_uid.
- * Recalls the delegations that have reserved room there.
- */
+/* The command waits for room in the quotas a->awaited_quota and a->awaited_uid.
+ * Recalls the delegations that have reserved room there. */
 void reservations_recall(struct apply *a);
 
 #endif

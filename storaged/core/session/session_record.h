@@ -26,10 +26,8 @@ RFS_MUST_USE enum rfs_err sessions_decode(struct kv *kv, uint64_t number,
 
 void sessions_save(struct kv *kv, const struct session *session);
 
-/*
- * Renews the session: its timeout starts again at this log entry. Returns
- * NO_SESSION if the session is not open.
- */
+/* Renews the session: its timeout starts again at this log entry. Returns
+ * NO_SESSION if the session is not open. */
 enum rfs_err sessions_extend(struct apply *a, uint64_t number);
 
 #endif

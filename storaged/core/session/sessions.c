@@ -71,10 +71,8 @@ static void answer_save(struct apply *a)
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
-/*
- * Deletes the session's recorded answers with sequence numbers up to and
- * including `last`.
- */
+/* Deletes the session's recorded answers with sequence numbers up to and
+ * including `last`. */
 static void answers_forget(struct apply *a, uint64_t session, uint64_t last)
 {
 	struct key key;
@@ -109,11 +107,9 @@ static enum rfs_err repeat_answer(struct apply *a, bool *answered)
 	return err ? err : RFS_ERR_EXIST;
 }
 
-/*
- * Returns true if the recorded answer to this operation may be repeated after
+/* Returns true if the recorded answer to this operation may be repeated after
  * its session has expired. Answers about locks, leases and delegations may not,
- * because those have ended with the session.
- */
+ * because those have ended with the session. */
 static bool outlasts_session(enum command_op op)
 {
 	return op_class(op) == OP_CLASS_NAME ||
@@ -175,10 +171,8 @@ void sessions_record(struct apply *a, struct session *session)
 		session->floor = below;
 		dirty = true;
 	}
-	/*
-	 * A command also renews its session. To save writes, that is done at
-	 * most once in an eighth of the session's timeout.
-	 */
+	/* A command also renews its session. To save writes, that is done at
+	 * most once in an eighth of the session's timeout. */
 	if (a->ts_ns >=
 	    units_add_sat(session->renewed_ts_ns, session->lease_ns / 8)) {
 		session->renewed_ts_ns = a->ts_ns;
@@ -333,11 +327,9 @@ static bool answers_let_go(struct apply *a, uint64_t session, uint32_t budget)
 	return true;
 }
 
-/*
- * Removes an ended session's records of open files (pins) and its recorded
+/* Removes an ended session's records of open files (pins) and its recorded
  * answers, as far as the budget of work allows. Returns true if nothing is left
- * to remove.
- */
+ * to remove. */
 static bool let_go(struct apply *a, uint64_t session, uint32_t budget)
 {
 	struct expired expired;
@@ -394,11 +386,9 @@ enum rfs_err sessions_end(struct apply *a)
 	return err;
 }
 
-/*
- * Returns the log index of the session's last command, or of its opening if it
+/* Returns the log index of the session's last command, or of its opening if it
  * sent none. The index is taken from the recorded answers. The last answer is
- * always among them, because only a later command can delete it.
- */
+ * always among them, because only a later command can delete it. */
 static uint64_t last_index_of(struct kv *kv, uint64_t session)
 {
 	struct machine_result answer;

@@ -1,8 +1,6 @@
-/*
- * Begins and ends "moments": past states of the file tree that can still be
+/* Begins and ends "moments": past states of the file tree that can still be
  * read. They serve snapshots and the retention period, which is called the
- * "window".
- */
+ * "window". */
 #include "storaged/core/snapshot/history.h"
 
 #include <string.h>
@@ -24,11 +22,9 @@ static bool has_numbers(const struct meta *meta)
 	       meta->history.moment_count < PASTINO_TAG_MAX;
 }
 
-/*
- * Returns an unused tag, the number that identifies a past state inside inode
+/* Returns an unused tag, the number that identifies a past state inside inode
  * numbers. Tags are used in rotation, so that a tag is reused as late as
- * possible.
- */
+ * possible. */
 static uint64_t take_tag(struct apply *a)
 {
 	uint64_t *tag = &a->meta.history.last_tag;
@@ -40,11 +36,9 @@ static uint64_t take_tag(struct apply *a)
 	return *tag;
 }
 
-/*
- * Returns the time that users see for this log entry. That is cluster time.
+/* Returns the time that users see for this log entry. That is cluster time.
  * Only a cluster that has not yet applied COMMAND_DATE_MOMENTS (era_ns is 0)
- * uses the log's internal time (moment.h).
- */
+ * uses the log's internal time (moment.h). */
 static int64_t time_ns(const struct apply *a)
 {
 	return a->meta.history.era_ns
@@ -57,10 +51,8 @@ static int64_t due_time_ns(const struct meta_history *history)
 	return history->era_ns ? history->due_time_ns : history->due_ns;
 }
 
-/*
- * Begins a moment: a readable past state that shows the tree as it is before
- * this log entry. The caller has set the moment's times.
- */
+/* Begins a moment: a readable past state that shows the tree as it is before
+ * this log entry. The caller has set the moment's times. */
 static void begin_moment(struct apply *a, struct moment *moment)
 {
 	struct meta_history *history = &a->meta.history;
@@ -84,10 +76,8 @@ static struct moment present(const struct apply *a)
 		.unslewed_ns = entrytime_unslewed_ns(&a->meta.filetime)};
 }
 
-/*
- * Adds a past state (moment) to the retention window. If no inode numbers or
- * tags are left for it, the window is turned off.
- */
+/* Adds a past state (moment) to the retention window. If no inode numbers or
+ * tags are left for it, the window is turned off. */
 static void extend_window(struct apply *a, struct moment *moment)
 {
 	if (has_numbers(&a->meta))
@@ -96,10 +86,8 @@ static void extend_window(struct apply *a, struct moment *moment)
 		a->meta.history.window_ns = a->meta.history.due_ns = 0;
 }
 
-/*
- * Schedules the retention window's next saved state for the first multiple of
- * step_ns after after_ns.
- */
+/* Schedules the retention window's next saved state for the first multiple of
+ * step_ns after after_ns. */
 static void set_due(struct apply *a, int64_t after_ns)
 {
 	struct meta_history *history = &a->meta.history;
@@ -113,14 +101,12 @@ static void set_due(struct apply *a, int64_t after_ns)
 	history->due_ns = units_add_sat(a->ts_ns, end_ns - time_ns(a));
 }
 
-/*
- * Saves the state of the tree (a moment) at the end of an interval of the
+/* Saves the state of the tree (a moment) at the end of an interval of the
  * retention window. The moment normally gets the log time due_ns, for which it
  * was scheduled. But if the offset between log time and cluster time has
  * changed, due_ns may still lie in the future. The moment then gets the log
  * time just before this entry. That does no harm, because only the order of the
- * moments matters.
- */
+ * moments matters. */
 static void end_step(struct apply *a, int64_t unslewed_ns)
 {
 	const struct meta_history *history = &a->meta.history;
@@ -135,10 +121,8 @@ static void end_step(struct apply *a, int64_t unslewed_ns)
 	if (moment.ts_ns == a->meta.ts_ns &&
 	    moment_up_to(a->kv, INT64_MAX, &newest) == RFS_ERR_OK &&
 	    newest.ts_ns == moment.ts_ns)
-		/*
-		 * A moment with this log time exists already, so try again
-		 * later.
-		 */
+		/* A moment with this log time exists already, so try again
+		 * later. */
 		set_due(a, time_ns(a) - 1);
 	else
 		extend_window(a, &moment);
@@ -156,10 +140,8 @@ void history_begin(struct apply *a, struct undo_writer *writer)
 	a->kv = &writer->kv;
 }
 
-/*
- * Called at the first change after the newest saved state (moment). Schedules
- * the next moment for the end of the present interval of step_ns.
- */
+/* Called at the first change after the newest saved state (moment). Schedules
+ * the next moment for the end of the present interval of step_ns. */
 static void plan_moment(struct apply *a, struct moment *newest)
 {
 	const struct moment now = present(a);
@@ -224,11 +206,9 @@ static void drop_name(struct apply *a, struct moment *moment)
 	end_if_unused(a, moment);
 }
 
-/*
- * Ends at most one expired undo point, the state that was kept so that a
+/* Ends at most one expired undo point, the state that was kept so that a
  * restore can be undone. If more have expired, history_work_ns() asks for
- * further log entries.
- */
+ * further log entries. */
 static void expire_undo_point(struct apply *a)
 {
 	const int64_t due_ns = moment_after(a->kv, KEY_EXPIRING, 0);
@@ -240,8 +220,7 @@ static void expire_undo_point(struct apply *a)
 		drop_name(a, &moment);
 }
 
-/*
- * Returns the log time after which the oldest saved state (moment) of the
+/* Returns the log time after which the oldest saved state (moment) of the
  * retention window expires; 0 if that is not known yet. first_ns is that
  * moment's log time.
  *
@@ -354,11 +333,9 @@ enum rfs_err history_snapshot(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Checks whether an ordinary user may make an undo point, a temporary snapshot
+/* Checks whether an ordinary user may make an undo point, a temporary snapshot
  * before a restore. The cluster must have a snapshot or a retention window, and
- * a user may have only UNDO_POINT_USER_MAX undo points.
- */
+ * a user may have only UNDO_POINT_USER_MAX undo points. */
 static enum rfs_err check_user(struct apply *a, struct bytes own_names)
 {
 	if (!a->meta.history.snapshot_count && !a->meta.history.window_ns)
@@ -385,10 +362,8 @@ static enum rfs_err add_undo_point(struct apply *a, int64_t end_ns)
 	if (!has_numbers(&a->meta))
 		return RFS_ERR_FULL;
 	moment.end_ns = end_ns;
-	/*
-	 * The name is taken. It contains the log index, so a retry gets another
-	 * name.
-	 */
+	/* The name is taken. It contains the log index, so a retry gets another
+	 * name. */
 	if (moment_by_name(a->kv, name, &other) == RFS_ERR_OK)
 		return RFS_ERR_BUSY;
 	if (awaits_delegations(a))
@@ -429,10 +404,8 @@ enum rfs_err history_undo_point(struct apply *a)
 		return RFS_ERR_RANGE;
 	const int64_t end_ns = a->ts_ns + life_ns;
 
-	/*
-	 * Undo points are indexed by their end time, so two cannot end at the
-	 * same time. A retry gets another end time.
-	 */
+	/* Undo points are indexed by their end time, so two cannot end at the
+	 * same time. A retry gets another end time. */
 	if (moment_is_in(a->kv, KEY_EXPIRING, end_ns))
 		return RFS_ERR_BUSY;
 	return a->command->name.bytes ? prolong_undo_point(a, end_ns)
@@ -453,12 +426,10 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Records whether the retention window is the cluster's default, or was set by
+/* Records whether the retention window is the cluster's default, or was set by
  * an administrator. In the past states of the default window, users can read
  * only their own files. Those states keep this restriction until they expire,
- * even if an administrator sets another window.
- */
+ * even if an administrator sets another window. */
 static void set_kind(struct apply *a, bool is_default)
 {
 	int64_t *until_ns = &a->meta.history.default_until_ns;
@@ -498,11 +469,9 @@ enum rfs_err history_set_window(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Shortens the retention window. It will begin with its first saved state at or
+/* Shortens the retention window. It will begin with its first saved state at or
  * after the log time ts_ns, or else with the present tree. move_window()
- * removes the earlier states later.
- */
+ * removes the earlier states later. */
 static void begin_at(struct apply *a, int64_t ts_ns)
 {
 	struct meta_history *history = &a->meta.history;
@@ -526,8 +495,7 @@ enum rfs_err history_forget(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Removes the saved state (moment) at ts_ns from the retention window. A
+/* Removes the saved state (moment) at ts_ns from the retention window. A
  * request for that time then gets the previous moment, at older_ns.
  *
  * Each moment records in changed_ns when the tree first changed after it. If
@@ -561,12 +529,10 @@ static bool follows(struct apply *a, int64_t older_ns, int64_t ts_ns)
 	       moment_after(a->kv, KEY_WINDOW, older_ns) == ts_ns;
 }
 
-/*
- * Applies one item of COMMAND_THIN_WINDOW: a saved state (moment) to drop, with
+/* Applies one item of COMMAND_THIN_WINDOW: a saved state (moment) to drop, with
  * its two neighbours. The item is ignored if the neighbours have changed,
  * because another node may have dropped one meanwhile. Either of two adjacent
- * moments may be dispensable, but not both (V14).
- */
+ * moments may be dispensable, but not both (V14). */
 static bool take_item(struct apply *a, struct reader *r)
 {
 	const int64_t older_ns = (int64_t)reader_u64le(r);
@@ -606,12 +572,10 @@ bool history_is_clearing(struct kv *kv, const struct meta *meta)
 	       moment_after(kv, KEY_ENDED, 0);
 }
 
-/*
- * Returns the log time at which the retention window needs a log entry to drop
+/* Returns the log time at which the retention window needs a log entry to drop
  * its oldest state; 0 for never. If no administrator has set the window, it
  * asks for no future entry, so that an idle cluster writes nothing. Its states
- * then expire only when entries come for other reasons (V13).
- */
+ * then expire only when entries come for other reasons (V13). */
 static int64_t window_work_ns(struct kv *kv, const struct meta *meta)
 {
 	const int64_t end_ns =

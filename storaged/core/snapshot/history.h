@@ -24,24 +24,19 @@
 #include "storaged/core/snapshot/undo.h"
 
 #define HISTORY_SNAPSHOTS_MAX 65536u
-/*
- * The most intervals that the retention window may have. One past state can be
- * saved in each.
- */
+/* The most intervals that the retention window may have. One past state can be
+ * saved in each. */
 #define HISTORY_STEPS_MAX   3000000
 #define HISTORY_STEP_MIN_NS INT64_C(100000000)
 
-/*
- * After a past state (moment) has expired, its saved old values are cleared
+/* After a past state (moment) has expired, its saved old values are cleared
  * away in steps. These are the most states, and the most values, that one log
  * entry handles. BUSY is for an entry with a command, and IDLE for one without.
  */
 #define HISTORY_REAP_BUSY 32u
 #define HISTORY_REAP_IDLE 256u
-/*
- * The most expired past states, and the most saved old values, that an entry
- * with COMMAND_THIN_WINDOW clears away.
- */
+/* The most expired past states, and the most saved old values, that an entry
+ * with COMMAND_THIN_WINDOW clears away. */
 #define HISTORY_REAP_THIN 2048u
 
 /* Returns true if this entry must run between history_begin() and
@@ -55,37 +50,29 @@ static inline bool history_is_needed(const struct apply *a)
 	       a->command->op == COMMAND_DEFAULT_WINDOW;
 }
 
-/*
- * Returns true if the retention window is the default one, which no
- * administrator has set. That window shrinks when writers need its room.
- */
+/* Returns true if the retention window is the default one, which no
+ * administrator has set. That window shrinks when writers need its room. */
 static inline bool history_is_default(const struct meta *meta)
 {
 	return meta->history.window_ns &&
 	       meta->history.default_until_ns == INT64_MAX;
 }
 
-/*
- * The cluster keeps recent past states by default, until an administrator sets
+/* The cluster keeps recent past states by default, until an administrator sets
  * a retention period. Returns true if the past state at this log time was made
- * under that default. The state may also be a snapshot or an undo point.
- */
+ * under that default. The state may also be a snapshot or an undo point. */
 static inline bool history_was_default(const struct meta *meta, int64_t ts_ns)
 {
 	return ts_ns <= meta->history.default_until_ns;
 }
 
-/*
- * Call these before and after a command. In between, a->kv is writer->kv, which
- * saves the old value of each changed record for snapshots.
- */
+/* Call these before and after a command. In between, a->kv is writer->kv, which
+ * saves the old value of each changed record for snapshots. */
 void history_begin(struct apply *a, struct undo_writer *writer);
 void history_end(struct apply *a, struct undo_writer *writer, bool idle);
 
-/*
- * These apply the commands for snapshots, the retention window and undo points
- * (OP_CLASS_HISTORY in command.h).
- */
+/* These apply the commands for snapshots, the retention window and undo points
+ * (OP_CLASS_HISTORY in command.h). */
 enum rfs_err history_snapshot(struct apply *a);
 enum rfs_err history_remove_snapshot(struct apply *a);
 enum rfs_err history_set_window(struct apply *a);
@@ -93,13 +80,11 @@ enum rfs_err history_forget(struct apply *a);
 enum rfs_err history_thin_window(struct apply *a);
 enum rfs_err history_undo_point(struct apply *a);
 
-/*
- * Returns true if COMMAND_THIN_WINDOW may drop this past state (moment) before
+/* Returns true if COMMAND_THIN_WINDOW may drop this past state (moment) before
  * the retention period is over. A moment with a name stays, because dropping it
  * would free nothing. A moment also stays if it records a step of cluster time,
  * or is from before the clock was last set back. A search by time needs those
- * moments to warn the user that the clock has jumped (V6).
- */
+ * moments to warn the user that the clock has jumped (V6). */
 static inline bool history_may_thin(const struct meta *meta,
 				    const struct moment *moment)
 {
@@ -107,39 +92,27 @@ static inline bool history_may_thin(const struct meta *meta,
 	       moment->era_ns == meta->history.era_ns;
 }
 
-/*
- * Applies COMMAND_DATE_MOMENTS: new past states are dated by cluster time
- * instead of log time. Only the first such command changes anything.
- */
+/* Applies COMMAND_DATE_MOMENTS: new past states are dated by cluster time
+ * instead of log time. Only the first such command changes anything. */
 enum rfs_err history_date_moments(struct apply *a);
-/*
- * Applies COMMAND_KEEP_QUOTAS: new past states include the limits of quotas.
- * Only the first such command changes anything.
- */
+/* Applies COMMAND_KEEP_QUOTAS: new past states include the limits of quotas.
+ * Only the first such command changes anything. */
 enum rfs_err history_keep_quotas(struct apply *a);
 
-/*
- * Call this after each command. If the command has stepped cluster time, a past
- * state (moment) is saved that records the step.
- */
+/* Call this after each command. If the command has stepped cluster time, a past
+ * state (moment) is saved that records the step. */
 void history_follow_step(struct apply *a);
 
-/*
- * Returns true while past states that have ended, or must leave the retention
- * window, are not completely deleted.
- */
+/* Returns true while past states that have ended, or must leave the retention
+ * window, are not completely deleted. */
 bool history_is_clearing(struct kv *kv, const struct meta *meta);
 
-/*
- * Returns the log time after which a log entry would find an expired past state
- * to clear away, or 0 if no entry would.
- */
+/* Returns the log time after which a log entry would find an expired past state
+ * to clear away, or 0 if no entry would. */
 int64_t history_work_ns(struct kv *kv, const struct meta *meta);
 
-/*
- * Returns the cluster time of the last log entry. Before COMMAND_DATE_MOMENTS,
- * returns its log time instead (moment.h).
- */
+/* Returns the cluster time of the last log entry. Before COMMAND_DATE_MOMENTS,
+ * returns its log time instead (moment.h). */
 static inline int64_t history_time_ns(const struct meta *meta)
 {
 	return meta->history.era_ns ? meta_time_ns(meta) : meta->ts_ns;

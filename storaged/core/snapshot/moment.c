@@ -1,7 +1,5 @@
-/*
- * Stores the records of "moments", the kept past states of the tree, and their
- * indexes.
- */
+/* Stores the records of "moments", the kept past states of the tree, and their
+ * indexes. */
 #include "storaged/core/snapshot/moment.h"
 
 #include <string.h>
@@ -9,20 +7,16 @@
 #include "common/check.h"
 
 #define HEAD_BYTES 32u
-/*
- * The size of an optional part of a stored struct moment. That part follows the
+/* The size of an optional part of a stored struct moment. That part follows the
  * name, and consists of a zero byte and four 64-bit times. It is left out if
- * era_ns is 0.
- */
+ * era_ns is 0. */
 #define DATE_BYTES 33u
 /* The record of an undo point ends with a zero byte and end_ns. */
 #define END_BYTES   9u
 #define IMAGE_BYTES (HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES + END_BYTES)
 
-/*
- * The time in the key is inverted so that the newest moment sorts first,
- * because kv seeks only forwards.
- */
+/* The time in the key is inverted so that the newest moment sorts first,
+ * because kv seeks only forwards. */
 static struct bytes key_of(struct key *key, int64_t ts_ns)
 {
 	return key_number(key, KEY_MOMENT, ~(uint64_t)ts_ns);

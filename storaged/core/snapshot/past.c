@@ -1,9 +1,7 @@
-/*
- * Reads the file tree as it was at an earlier "moment", such as a snapshot. An
+/* Reads the file tree as it was at an earlier "moment", such as a snapshot. An
  * undo record holds the old value of a key that has changed since. A walk
  * merges the present keys with those that have undo records, and skips keys
- * that had no value at the moment.
- */
+ * that had no value at the moment. */
 #include "storaged/core/snapshot/past.h"
 
 #include <string.h>
@@ -33,8 +31,7 @@ static bool is_in_walk(const struct past *past, struct bytes key)
 	       end < past->offset_max + past->shift + COMMAND_CHUNK_MAX_BYTES;
 }
 
-/*
- * Finds the next key that has an undo record, a saved old value. `passed` is
+/* Finds the next key that has an undo record, a saved old value. `passed` is
  * the number of keys that the caller has just skipped one by one.
  *
  * Many names may have been removed before the past state that is being read.
@@ -59,10 +56,8 @@ static enum rfs_err next_saved(struct past *past, struct bytes from,
 	return undo_seek(past->present, from, key);
 }
 
-/*
- * Finds the next key that may have had a value in the past state being read.
- * `passed` is the number of keys that were just skipped.
- */
+/* Finds the next key that may have had a value in the past state being read.
+ * `passed` is the number of keys that were just skipped. */
 static bool next_key(struct past *past, uint64_t passed, struct bytes *key)
 {
 	const struct bytes from = {past->from, past->from_bytes};
@@ -83,20 +78,16 @@ static void go_to(struct past *past, struct bytes key)
 	past->from_bytes = key.bytes;
 }
 
-/*
- * Moves the walk behind the key. The key's saved old values are stored under
- * the key plus a 0 byte, so appending a 1 skips those too.
- */
+/* Moves the walk behind the key. The key's saved old values are stored under
+ * the key plus a 0 byte, so appending a 1 skips those too. */
 static void go_after(struct past *past, struct bytes key)
 {
 	go_to(past, key);
 	past->from[past->from_bytes++] = 1;
 }
 
-/*
- * Skips a key that did not exist in the past state being read. Returns false if
- * a limit on skipped keys ends the walk here.
- */
+/* Skips a key that did not exist in the past state being read. Returns false if
+ * a limit on skipped keys ends the walk here. */
 static bool pass(struct past *past, struct bytes key)
 {
 	uint64_t dir, cookie, map, end;
@@ -109,12 +100,10 @@ static bool pass(struct past *past, struct bytes key)
 	}
 	if (!key_is_any_pair(key, KEY_COOKIE, &dir, &cookie))
 		return true;
-	/*
-	 * This directory entry is newer than the past state. A readdir cookie
+	/* This directory entry is newer than the past state. A readdir cookie
 	 * has the command's position in its batch in the high bits, and the log
 	 * index in the low bits. So the following entries with the same high
-	 * bits are newer too. Skip them all.
-	 */
+	 * bits are newer too. Skip them all. */
 	if (undo_is_newer(key, &past->moment))
 		go_after(past, key_pair(&last, KEY_COOKIE, dir,
 					cookie | MACHINE_INDEX_MASK));
@@ -169,12 +158,10 @@ struct kv *past_enter(struct past *past, struct kv *present,
 	const bool is_snapshot = moment->name[0] && !moment->end_ns;
 
 	lift_limits(past);
-	/*
-	 * In a private state, users can read only their own files. A state is
+	/* In a private state, users can read only their own files. A state is
 	 * private if it was saved while the cluster had its default retention
 	 * period, which no administrator asked for. Snapshots are never
-	 * private, but undo points can be.
-	 */
+	 * private, but undo points can be. */
 	past->is_private =
 		!is_snapshot && history_was_default(meta, moment->ts_ns);
 	past->is_forgotten =

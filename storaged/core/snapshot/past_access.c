@@ -1,8 +1,6 @@
-/*
- * Decides what a user may read in the past states of the tree that the cluster
+/* Decides what a user may read in the past states of the tree that the cluster
  * keeps by default. It compares an inode's owner and permissions in the past
- * state with its latest ones.
- */
+ * state with its latest ones. */
 #include "storaged/core/snapshot/past_access.h"
 
 #include "storaged/core/auth/export.h"
@@ -10,21 +8,17 @@
 #include "storaged/core/query.h"
 #include "storaged/core/snapshot/undo.h"
 
-/*
- * An inode as it is now, or as it was in the last saved state before its
- * deletion.
- */
+/* An inode as it is now, or as it was in the last saved state before its
+ * deletion. */
 struct latest {
 	struct inode inode;
 	struct kv *kv; /* the transaction that has the inode's ACL */
 	struct past past;
 };
 
-/*
- * Returns the log time of the key's newest saved old value (undo record), or 0
+/* Returns the log time of the key's newest saved old value (undo record), or 0
  * if it has none. A busy file has one for each second of the retention window,
- * so this is a binary search.
- */
+ * so this is a binary search. */
 static int64_t last_saved_ns(struct kv *kv, struct bytes key)
 {
 	int64_t found_ns = undo_after(kv, key, 0), high_ns = INT64_MAX - 1;
@@ -55,11 +49,9 @@ static bool find_latest(const struct past *past, uint64_t ino,
 	const int64_t ts_ns =
 		last_saved_ns(past->present, key_number(&key, KEY_INODE, ino));
 
-	/*
-	 * The inode is deleted, so read it from the past state at ts_ns. The
+	/* The inode is deleted, so read it from the past state at ts_ns. The
 	 * record that describes that past state may be gone already. So build
-	 * the description here instead of loading it.
-	 */
+	 * the description here instead of loading it. */
 	latest->past = *past;
 	latest->past.kv.txn = &latest->past;
 	latest->past.moment.ts_ns = ts_ns;
@@ -125,11 +117,9 @@ enum rfs_err past_access_allow(struct past *past,
 		       : RFS_ERR_OK;
 }
 
-/*
- * Returns true for devices, pipes and sockets. In a past state of the tree,
+/* Returns true for devices, pipes and sockets. In a past state of the tree,
  * only their owners may see them. The reason is that the kernel opens such a
- * file without asking the mount, and would check only its old mode.
- */
+ * file without asking the mount, and would check only its old mode. */
 static bool is_special(const struct inode *inode)
 {
 	return !inode_is(inode, INODE_TYPE_REGULAR) &&

@@ -1,5 +1,4 @@
-/*
- * Limits what users may read in a "private" past state of the tree (STORAGE.md,
+/* Limits what users may read in a "private" past state of the tree (STORAGE.md,
  * rule V20). A past state is called a moment.
  *
  * The cluster keeps recent moments by default, in the "default window". Nobody
@@ -18,16 +17,13 @@
 #include "storaged/core/command.h"
 #include "storaged/core/snapshot/past.h"
 
-/*
- * Returns true if past_access_allow() and past_access_shows() restrict this
+/* Returns true if past_access_allow() and past_access_shows() restrict this
  * user in this past state. That is never so for root, the present, a snapshot,
- * or a retention window that an administrator has set.
- */
+ * or a retention window that an administrator has set. */
 bool past_access_limits(const struct past *past,
 			const struct command_user *who);
 
-/*
- * Returns OK if the user may read the inode `then` of a past state, and
+/* Returns OK if the user may read the inode `then` of a past state, and
  * otherwise ACCESS.
  *
  * A user may read what the user owned at that time and still owns. Another
@@ -49,8 +45,7 @@ bool past_access_shows(struct past *past, const struct command_user *who,
 		       const struct inode *dir, struct bytes name,
 		       uint64_t ino);
 
-/*
- * Returns true if the user owns the inode both in the past state and now, or if
+/* Returns true if the user owns the inode both in the past state and now, or if
  * past_access_limits() is false. Only such a user sees all extended attributes.
  */
 bool past_access_owns(struct past *past, const struct command_user *who,

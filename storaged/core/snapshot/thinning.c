@@ -1,25 +1,19 @@
-/*
- * Chooses which past states (moments) the default retention window drops when
+/* Chooses which past states (moments) the default retention window drops when
  * it is too large. Each call examines one moment, by the list of old values
- * that are saved for it.
- */
+ * that are saved for it. */
 #include "storaged/core/snapshot/thinning.h"
 
 #include <sys/param.h>
 
 #include "storaged/core/snapshot/history.h"
 
-/*
- * The first pass drops a past state if the time between the two neighbouring
+/* The first pass drops a past state if the time between the two neighbouring
  * states is at most 1/1024 of the newer neighbour's age. Each further pass
- * allows a gap four times as large.
- */
+ * allows a gap four times as large. */
 #define FINEST_SHIFT 10u
-/*
- * The number of the last and most aggressive pass over the past states. That
+/* The number of the last and most aggressive pass over the past states. That
  * pass drops any state that keeps much overwritten data, however large a gap in
- * time this leaves.
- */
+ * time this leaves. */
 #define BOLDEST	     5u
 #define WORTH_MAX    256u
 #define STEP_RECORDS 64u
@@ -34,10 +28,8 @@ static int64_t oldest_ns(struct kv *kv, const struct meta *meta)
 	return moment_after(kv, KEY_WINDOW, meta->history.since_ns - 1);
 }
 
-/*
- * Loads the past state at ts_ns and the next newer one. Returns false if the
- * state has left the retention window, or is its newest.
- */
+/* Loads the past state at ts_ns and the next newer one. Returns false if the
+ * state has left the retention window, or is its newest. */
 static bool load_with_newer(struct kv *kv, int64_t ts_ns, struct neighbours *n)
 {
 	const int64_t newer_ns = moment_after(kv, KEY_WINDOW, ts_ns);
@@ -47,10 +39,8 @@ static bool load_with_newer(struct kv *kv, int64_t ts_ns, struct neighbours *n)
 	       moment_load(kv, newer_ns, &n->newer) == RFS_ERR_OK;
 }
 
-/*
- * Returns true if the past state `earlier` uses the same saved old value of
- * this key as `moment` does. `moment` must have a saved value for the key.
- */
+/* Returns true if the past state `earlier` uses the same saved old value of
+ * this key as `moment` does. `moment` must have a saved value for the key. */
 static bool is_shared(struct kv *kv, struct bytes key,
 		      const struct moment *moment, const struct moment *earlier)
 {
@@ -74,11 +64,9 @@ static bool has_name_at(struct kv *kv, const struct moment *moment,
 	return inode.nlink > 0;
 }
 
-/*
- * Continues to count the "worth" of n->moment: the number of deleted files
+/* Continues to count the "worth" of n->moment: the number of deleted files
  * whose last version only that past state shows. Returns true if the count is
- * complete, or above worth_max.
- */
+ * complete, or above worth_max. */
 static bool count_worth(struct thinning_count *count, struct kv *kv,
 			const struct neighbours *n, uint32_t worth_max)
 {
@@ -110,8 +98,7 @@ static bool count_worth(struct thinning_count *count, struct kv *kv,
 
 /* --- data --- */
 
-/*
- * Returns true if this past state keeps more than much_bytes of overwritten
+/* Returns true if this past state keeps more than much_bytes of overwritten
  * data, or at least STEP_RECORDS extents. Data that the window's oldest state
  * also shows does not count, because dropping states in between cannot free it.
  */
@@ -171,10 +158,8 @@ static bool fits_pass(const struct thinning *thinning, struct kv *kv,
 	       (FINEST_SHIFT - 2 * thinning->boldness);
 }
 
-/*
- * Decides whether to drop the next past state (moment). Returns false if this
- * pass over the retention window has reached the newest moment.
- */
+/* Decides whether to drop the next past state (moment). Returns false if this
+ * pass over the retention window has reached the newest moment. */
 static bool judge_next(struct thinning *thinning, struct kv *kv,
 		       const struct meta *meta)
 {
@@ -203,8 +188,7 @@ static bool judge_next(struct thinning *thinning, struct kv *kv,
 	return true;
 }
 
-/*
- * Starts the next pass over the past states, which drops them more readily than
+/* Starts the next pass over the past states, which drops them more readily than
  * the previous pass. Returns false if no pass is left.
  *
  * The last pass, BOLDEST, may leave gaps of more than a quarter of a state's
@@ -250,12 +234,10 @@ enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 		thinning->oldest_ns = oldest.moment.ts_ns;
 		return THINNING_BUSY;
 	}
-	/*
-	 * oldest_worth is the number of deleted files that only the oldest
+	/* oldest_worth is the number of deleted files that only the oldest
 	 * state shows. It must be counted again if the oldest or the second
 	 * oldest state was dropped meanwhile. Files of the second oldest state
-	 * may now be in the oldest state alone.
-	 */
+	 * may now be in the oldest state alone. */
 	const bool is_same = thinning->oldest_ns == oldest.moment.ts_ns &&
 			     thinning->second_ns == oldest.newer.ts_ns;
 
@@ -305,11 +287,9 @@ int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta)
 	const int64_t first_ns = oldest_ns(kv, meta);
 	struct moment last;
 
-	/*
-	 * Cut off about the oldest quarter of the retention window. Let the new
+	/* Cut off about the oldest quarter of the retention window. Let the new
 	 * window begin at the last saved state within that quarter, because
-	 * that state still shows the tree at the time of the cut.
-	 */
+	 * that state still shows the tree at the time of the cut. */
 	if (moment_up_to(kv, first_ns + (meta->ts_ns - first_ns) / 4, &last) ==
 		    RFS_ERR_OK &&
 	    last.ts_ns > first_ns)

@@ -26,55 +26,39 @@
 #include "storaged/core/record/meta.h"
 
 struct thinning {
-	/*
-	 * The search for past states to drop runs in passes. In the last pass,
+	/* The search for past states to drop runs in passes. In the last pass,
 	 * a state qualifies if it keeps more than this many bytes of
-	 * overwritten data.
-	 */
+	 * overwritten data. */
 	uint64_t much_bytes;
-	/*
-	 * If true, a past state is never dropped if it is the only one that
+	/* If true, a past state is never dropped if it is the only one that
 	 * shows the last version of some deleted file. The number of such files
-	 * is the state's "worth".
-	 */
+	 * is the state's "worth". */
 	bool spares_worth;
 
 	/* The remaining fields are initially zero. */
 	bool knows_oldest;
 	uint32_t oldest_worth;
-	/*
-	 * Log time of the past state that was the oldest one when oldest_worth
-	 * was counted.
-	 */
+	/* Log time of the past state that was the oldest one when oldest_worth
+	 * was counted. */
 	int64_t oldest_ns;
-	/*
-	 * Log time of the second oldest past state when oldest_worth was
+	/* Log time of the second oldest past state when oldest_worth was
 	 * counted. If that state is dropped, oldest_worth must be counted
-	 * again.
-	 */
+	 * again. */
 	int64_t second_ns;
-	/*
-	 * This pass drops a state only if at most this many deleted files would
-	 * be lost with it.
-	 */
+	/* This pass drops a state only if at most this many deleted files would
+	 * be lost with it. */
 	uint32_t allowed_worth;
-	/*
-	 * The number of this pass, from 0. Later passes allow larger gaps
-	 * between states.
-	 */
+	/* The number of this pass, from 0. Later passes allow larger gaps
+	 * between states. */
 	uint32_t boldness;
-	/*
-	 * Log time of the last state that this pass has decided to keep; 0 at
-	 * the start of a pass.
-	 */
+	/* Log time of the last state that this pass has decided to keep; 0 at
+	 * the start of a pass. */
 	int64_t kept_ns;
 	/* Log time of the last state that this pass has examined. */
 	int64_t passed_ns;
 	struct thinning_count {
-		/*
-		 * Log time of the state whose deleted files are being counted;
-		 * 0 if none.
-		 */
+		/* Log time of the state whose deleted files are being counted;
+		 * 0 if none. */
 		int64_t ts_ns;
 		uint64_t next_ino;
 		uint32_t worth;
@@ -88,49 +72,37 @@ enum thinning_result {
 	THINNING_CHOSEN, /* propose thinning_command() */
 	/* The retention window has only one past state left. */
 	THINNING_LAST,
-	/*
-	 * No further past state may be dropped, because the caller has set
-	 * spares_worth to keep the last versions of deleted files.
-	 */
+	/* No further past state may be dropped, because the caller has set
+	 * spares_worth to keep the last versions of deleted files. */
 	THINNING_SPARED,
 };
 
-/*
- * Does one step of the search for past states to drop. Call it only while no
+/* Does one step of the search for past states to drop. Call it only while no
  * ended state is still being deleted. The database may change between two
- * calls. An error shows in kv->failed.
- */
+ * calls. An error shows in kv->failed. */
 enum thinning_result thinning_step(struct thinning *thinning, struct kv *kv,
 				   const struct meta *meta);
 
-/*
- * Returns the command that drops the chosen past states. It points into
- * *thinning, and is valid until the next call.
- */
+/* Returns the command that drops the chosen past states. It points into
+ * *thinning, and is valid until the next call. */
 struct command thinning_command(const struct thinning *thinning);
 
-/*
- * Call it when the command from thinning_command() was applied. ended_count is
+/* Call it when the command from thinning_command() was applied. ended_count is
  * the number of past states that the command has dropped. It is lower than
  * intended if another node was faster; the search then repeats its present
- * pass.
- */
+ * pass. */
 void thinning_applied(struct thinning *thinning, uint64_t ended_count);
 
 /* Returns true if the retention window has only one past state left. */
 bool thinning_is_last(struct kv *kv, const struct meta *meta);
 
-/*
- * Returns true if the retention window keeps a state of the tree that differs
- * from the present one.
- */
+/* Returns true if the retention window keeps a state of the tree that differs
+ * from the present one. */
 bool thinning_has_past(struct kv *kv, const struct meta *meta);
 
-/*
- * Chooses how to shorten the retention window, the period for which past states
+/* Chooses how to shorten the retention window, the period for which past states
  * are kept. Returns the log time at which the window should start. The window
- * then loses about its oldest quarter, and at least one past state.
- */
+ * then loses about its oldest quarter, and at least one past state. */
 int64_t thinning_shortened_ns(struct kv *kv, const struct meta *meta);
 
 #endif

@@ -1,8 +1,6 @@
-/*
- * Finds the saved state of the tree (moment) for a given time. An era is a
+/* Finds the saved state of the tree (moment) for a given time. An era is a
  * period in which cluster time was never set back. The search visits the eras
- * from the newest back, and does a binary search by log time in each.
- */
+ * from the newest back, and does a binary search by log time in each. */
 #include "storaged/core/snapshot/timetravel.h"
 
 #include "storaged/core/time/entrytime.h"
@@ -12,23 +10,17 @@ struct search {
 	struct kv *kv;
 	const struct meta *meta;
 	const struct timetravel_question *question;
-	/*
-	 * Log time of the retention window's oldest saved state; 0 if there is
-	 * none.
-	 */
+	/* Log time of the retention window's oldest saved state; 0 if there is
+	 * none. */
 	int64_t first_ts_ns;
-	/*
-	 * True if question->at_ns is still in the future by the present cluster
-	 * time.
-	 */
+	/* True if question->at_ns is still in the future by the present cluster
+	 * time. */
 	bool is_ahead;
 	bool is_found;
 	struct timetravel_answer *answer;
-	/*
-	 * An era ends when cluster time is set back. These are the cluster
+	/* An era ends when cluster time is set back. These are the cluster
 	 * times before and after the step that ended the era being searched.
-	 * Both are 0 in the present era.
-	 */
+	 * Both are 0 in the present era. */
 	int64_t from_ns, to_ns;
 };
 
@@ -45,11 +37,9 @@ static int64_t first_in_window(struct kv *kv, const struct meta *meta)
 	return moment_after(kv, KEY_WINDOW, meta->history.since_ns - 1);
 }
 
-/*
- * Finds the latest saved state whose cluster time is at most at_ns. Searches
+/* Finds the latest saved state whose cluster time is at most at_ns. Searches
  * only the era that ends with `last`, in which cluster time never went back.
- * Returns false if there is none.
- */
+ * Returns false if there is none. */
 static bool bisect(struct kv *kv, const struct moment *last, int64_t at_ns,
 		   struct moment *found)
 {
@@ -87,8 +77,7 @@ void timetravel_doubt(struct timetravel_answer *answer,
 		answer->doubt = doubt;
 }
 
-/*
- * Returns true if the saved state answer->moment is the right one for the time
+/* Returns true if the saved state answer->moment is the right one for the time
  * that was asked for. It must also lie in the period for which past states are
  * kept.
  *
@@ -115,17 +104,14 @@ static bool stands_for(struct search *s, struct timetravel_answer *answer)
 		return true;
 	timetravel_doubt(answer, TIMETRAVEL_SKIPPED,
 			 distance_ns(next.time_ns, next.stepped_from_ns));
-	/*
-	 * Use the state that was saved at the clock step, because only it has
-	 * the last changes before the step.
-	 */
+	/* Use the state that was saved at the clock step, because only it has
+	 * the last changes before the step. */
 	if (next.era_ns == answer->moment.era_ns)
 		answer->moment = next;
 	return at_ns < next.time_ns;
 }
 
-/*
- * Cluster time was set back to s->to_ns, so the requested time may have
+/* Cluster time was set back to s->to_ns, so the requested time may have
  * occurred twice. `moment` is a state from before that step. Returns true if
  * the user may mean this earlier occurrence.
  *
@@ -150,13 +136,11 @@ static void doubt_era(const struct search *s, struct timetravel_answer *answer)
 				 s->from_ns ? step_ns
 					    : distance_ns(meta_time_ns(s->meta),
 							  s->meta->ts_ns));
-		/*
-		 * This state has only a date in log time. The offset from log
+		/* This state has only a date in log time. The offset from log
 		 * time to cluster time was not recorded with it. Today's offset
 		 * may differ, because a restart of the whole cluster resets it.
 		 * So always mark the answer as doubtful, even if the offset
-		 * seems small.
-		 */
+		 * seems small. */
 		answer->doubt = TIMETRAVEL_STAMPS;
 	} else if (s->from_ns && (s->question->at_ns >= s->to_ns ||
 				  moment->changed_ns >= s->to_ns)) {
@@ -180,11 +164,9 @@ static void consider(struct search *s, const struct moment *moment)
 	s->is_found = true;
 }
 
-/*
- * Searches each era, a period in which cluster time was not set back, newest
+/* Searches each era, a period in which cluster time was not set back, newest
  * first. Returns true if *s->answer is a snapshot with exactly the time that
- * was asked for.
- */
+ * was asked for. */
 static bool walk(struct search *s)
 {
 	const int64_t at_ns = s->question->at_ns;
@@ -201,11 +183,9 @@ static bool walk(struct search *s)
 			}
 			consider(s, &moment);
 		}
-		/*
-		 * Get the step of cluster time that began this era and ended
+		/* Get the step of cluster time that began this era and ended
 		 * the one before. A state was saved at that step. It is kept as
-		 * long as any older state is kept for the retention window.
-		 */
+		 * long as any older state is kept for the retention window. */
 		if (moment_up_to(s->kv, last.era_ns, &moment) == RFS_ERR_OK) {
 			s->from_ns = moment.stepped_from_ns;
 			s->to_ns = moment.time_ns;
@@ -237,10 +217,8 @@ enum rfs_err timetravel_find(struct kv *kv, const struct meta *meta,
 	if (!is_snapshot && moment->changed_ns &&
 	    moment->changed_ns <= question->at_ns)
 		answer->behind_ns = question->at_ns - moment->changed_ns + 1;
-	/*
-	 * If cluster time is being corrected now, that casts doubt on every
-	 * past time, because it is not known since when the clock was wrong.
-	 */
+	/* If cluster time is being corrected now, that casts doubt on every
+	 * past time, because it is not known since when the clock was wrong. */
 	timetravel_doubt(answer, TIMETRAVEL_SLEWING,
 			 entrytime_unslewed_ns(&meta->filetime));
 	timetravel_doubt(answer, TIMETRAVEL_SLEWING, moment->unslewed_ns);

@@ -1,5 +1,4 @@
-/*
- * Finds the saved state of the tree (a "moment") for a given cluster time
+/* Finds the saved state of the tree (a "moment") for a given cluster time
  * (rules V3, V5, V6).
  *
  * Cluster time can be set back, so the same time can occur more than once. The
@@ -15,17 +14,13 @@
 #include "storaged/core/record/meta.h"
 #include "storaged/core/snapshot/moment.h"
 
-/*
- * Earlier releases dated saved states by the log's internal time. Now they are
+/* Earlier releases dated saved states by the log's internal time. Now they are
  * dated by cluster time. So a requested time can match one state of each kind.
  * If the two clocks differ by at most this much, the earlier release's state is
- * chosen.
- */
+ * chosen. */
 #define TIMETRAVEL_OVERLAP_NS (3600 * NS_PER_SEC)
-/*
- * A clock offset up to this size counts as ordinary clock error, and the answer
- * stays TIMETRAVEL_SURE.
- */
+/* A clock offset up to this size counts as ordinary clock error, and the answer
+ * stays TIMETRAVEL_SURE. */
 #define TIMETRAVEL_DOUBT_NS FILETIME_STEP_NS
 
 /* Why the tree that was found may differ from the tree at that time by a true
@@ -43,20 +38,16 @@ enum timetravel_doubt {
 struct timetravel_question {
 	int64_t at_ns;
 	bool relative; /* at_ns was computed from the present cluster time */
-	/*
-	 * True if a log entry was applied that is newer than the request. The
-	 * log has then passed the time at which the request came.
-	 */
+	/* True if a log entry was applied that is newer than the request. The
+	 * log has then passed the time at which the request came. */
 	bool had_entry;
 };
 
 struct timetravel_answer {
 	struct moment moment;
-	/*
-	 * The state that was found may be older than the requested time.
+	/* The state that was found may be older than the requested time.
 	 * Changes made in the last behind_ns before that time may be missing
-	 * from it. 0 if no change is missing.
-	 */
+	 * from it. 0 if no change is missing. */
 	int64_t behind_ns;
 	enum timetravel_doubt doubt;
 	/* The largest clock offset that was found, even if it is too small for
@@ -64,12 +55,10 @@ struct timetravel_answer {
 	int64_t offset_ns;
 };
 
-/*
- * Finds the saved state of the tree for question->at_ns. Returns NOENT if that
+/* Finds the saved state of the tree for question->at_ns. Returns NOENT if that
  * time is neither in the retention window nor the time of a snapshot. Returns
  * BUSY if the log has not passed that time yet, so that the answer could still
- * change.
- */
+ * change. */
 RFS_MUST_USE enum rfs_err
 timetravel_find(struct kv *kv, const struct meta *meta,
 		const struct timetravel_question *question,
@@ -80,10 +69,8 @@ timetravel_find(struct kv *kv, const struct meta *meta,
 void timetravel_doubt(struct timetravel_answer *answer,
 		      enum timetravel_doubt doubt, int64_t offset_ns);
 
-/*
- * Returns the earliest cluster time for which the retention window has a past
- * state, or 0 if the window is turned off.
- */
+/* Returns the earliest cluster time for which the retention window has a past
+ * state, or 0 if the window is turned off. */
 int64_t timetravel_oldest_ns(struct kv *kv, const struct meta *meta);
 
 #endif

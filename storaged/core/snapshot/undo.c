@@ -16,10 +16,8 @@
 #include "common/check.h"
 #include "storaged/core/record/quota_usage.h"
 
-/*
- * Size of a 64-bit time in a key, plus the byte before it, which is the key's
- * kind or 0.
- */
+/* Size of a 64-bit time in a key, plus the byte before it, which is the key's
+ * kind or 0. */
 #define TIME_BYTES KEYS_HEAD_BYTES
 
 /* The space that LMDB needs for the two keys of a record, beyond their
@@ -80,11 +78,9 @@ bool undo_is_newer(struct bytes key, const struct moment *moment)
 	const uint64_t number = key_first_number(key.data);
 	uint64_t cookie, quota;
 
-	/*
-	 * An inode or extent map that was created after the past state is not
+	/* An inode or extent map that was created after the past state is not
 	 * part of that state. Neither is extent map 0, which has extents only
-	 * temporarily, during chunkmap_move().
-	 */
+	 * temporarily, during chunkmap_move(). */
 	if (number == 0 || number >= moment->next_ino)
 		return true;
 	if (key_is_pair(key, KEY_QUOTA, number, &quota))
@@ -96,8 +92,7 @@ bool undo_is_newer(struct bytes key, const struct moment *moment)
 
 /* --- reading --- */
 
-/*
- * Finds the key's first saved old value (undo record) at or after the log time
+/* Finds the key's first saved old value (undo record) at or after the log time
  * ts_ns. Returns its log time and sets *image, or returns 0 if there is none.
  */
 static int64_t find(struct kv *kv, struct bytes key, int64_t ts_ns,
@@ -231,10 +226,8 @@ enum rfs_err undo_seek_at(struct kv *kv, struct bytes from, int64_t ts_ns,
 
 /* --- extents --- */
 
-/*
- * Decodes the saved old value of an extent into *saved, except for
- * saved->ts_ns. Returns NOENT if the key is not that of an extent.
- */
+/* Decodes the saved old value of an extent into *saved, except for
+ * saved->ts_ns. Returns NOENT if the key is not that of an extent. */
 static enum rfs_err decode_extent(struct kv *kv, struct bytes key,
 				  struct bytes image, struct undo_extent *saved)
 {
@@ -296,8 +289,7 @@ static uint64_t stored_bytes(struct bytes key, struct bytes image)
 	return 2 * (key.bytes + TIME_BYTES) + image.bytes + OVERHEAD_BYTES;
 }
 
-/*
- * Saves `image` as the value that the key had in the past state `moment`.
+/* Saves `image` as the value that the key had in the past state `moment`.
  *
  * Unless record_bytes is NULL, adds the record's size to *record_bytes. That
  * total is the space taken by the history that the cluster keeps by default. So
@@ -330,10 +322,8 @@ static bool must_save(struct undo_writer *writer, struct bytes key)
 	       !find(writer->below, key, newest->ts_ns, &image);
 }
 
-/*
- * Encodes the key's present value as an undo record: a byte that says whether
- * the key exists, then the value.
- */
+/* Encodes the key's present value as an undo record: a byte that says whether
+ * the key exists, then the value. */
 static struct bytes copy_present(struct undo_writer *writer, struct bytes key)
 {
 	struct bytes value = {0};
@@ -348,12 +338,10 @@ static struct bytes copy_present(struct undo_writer *writer, struct bytes key)
 	return (struct bytes){writer->image, 1 + value.bytes};
 }
 
-/*
- * Writes the value, or deletes the key if `value` is NULL, and saves the old
+/* Writes the value, or deletes the key if `value` is NULL, and saves the old
  * value if a past state needs it. Key and value may point into kv, and the
  * first write invalidates such pointers. So the change is written before the
- * saved copy.
- */
+ * saved copy. */
 static enum rfs_err change(struct undo_writer *writer, struct bytes key,
 			   const struct bytes *value)
 {
@@ -427,11 +415,9 @@ void undo_begin(struct undo_writer *writer, struct kv *below, bool keeps_quotas)
 
 /* --- passing records to older states --- */
 
-/*
- * Tells compaction that the saved old value of an extent was deleted, or passed
+/* Tells compaction that the saved old value of an extent was deleted, or passed
  * to an older past state. Its chunk may now have unused bytes, or its
- * neighbours may be joinable.
- */
+ * neighbours may be joinable. */
 static void note_extent(struct apply *a, const struct undo_extent *saved,
 			bool is_lost)
 {
@@ -477,10 +463,8 @@ bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget)
 	struct moment older;
 
 	if (moment_up_to(a->kv, ts_ns, &older) != RFS_ERR_OK)
-		/*
-		 * There is no older past state to take over the undo records.
-		 * Use an empty state, which needs none of them.
-		 */
+		/* There is no older past state to take over the undo records.
+		 * Use an empty state, which needs none of them. */
 		older = (struct moment){.next_ino = 0};
 	for (; *budget > 0; --*budget) {
 		if (kv_seek(a->kv, from, &found, &value) != RFS_ERR_OK ||

@@ -1,5 +1,4 @@
-/*
- * Undo records: the old values of records, from which past states of the tree
+/* Undo records: the old values of records, from which past states of the tree
  * ("moments") are read (rule V1).
  *
  * The first change of a record after a moment saves the old value, or the fact
@@ -29,27 +28,21 @@ struct undo_writer {
 	struct kv kv;
 	struct kv *below;
 	bool keeps_quotas;
-	/*
-	 * Points to a counter of the saved bytes, which each save increases. It
+	/* Points to a counter of the saved bytes, which each save increases. It
 	 * is NULL unless the cluster keeps past states for its default period
-	 * (history_is_default()).
-	 */
+	 * (history_is_default()). */
 	uint64_t *record_bytes;
 	bool tree_changed;
 	bool knows_newest;
-	/*
-	 * The newest past state, for which old values are saved; all zero if
-	 * there is none.
-	 */
+	/* The newest past state, for which old values are saved; all zero if
+	 * there is none. */
 	struct moment newest;
 	uint8_t image[1 + INODE_XATTR_VALUE_MAX];
 };
 
-/*
- * Sets up writer->kv as a wrapper of `below`; write through it from now on. The
+/* Sets up writer->kv as a wrapper of `below`; write through it from now on. The
  * newest past state is looked up at the first change of the tree. No newer
- * state may be added after that.
- */
+ * state may be added after that. */
 void undo_begin(struct undo_writer *writer, struct kv *below,
 		bool keeps_quotas);
 
@@ -62,23 +55,17 @@ bool undo_covers(struct bytes key);
  * key. */
 bool undo_is_newer(struct bytes key, const struct moment *moment);
 
-/*
- * Gets the value that the key had in the past state `moment`. undo_covers()
- * must be true for the key. Returns NOENT if the key did not exist then.
- */
+/* Gets the value that the key had in the past state `moment`. undo_covers()
+ * must be true for the key. Returns NOENT if the key did not exist then. */
 RFS_MUST_USE enum rfs_err undo_get(struct kv *kv, const struct moment *moment,
 				   struct bytes key, struct bytes *value);
 
-/*
- * Returns the log time of the key's first saved old value after ts_ns, or 0 if
- * there is none.
- */
+/* Returns the log time of the key's first saved old value after ts_ns, or 0 if
+ * there is none. */
 int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns);
 
-/*
- * Finds the first key at or after `from` that has a saved old value, from any
- * time.
- */
+/* Finds the first key at or after `from` that has a saved old value, from any
+ * time. */
 RFS_MUST_USE enum rfs_err undo_seek(struct kv *kv, struct bytes from,
 				    struct bytes *key);
 
@@ -91,11 +78,9 @@ struct undo_record {
 	struct bytes value;
 };
 
-/*
- * Finds the first undo record at or after this key and log time, ordered by key
+/* Finds the first undo record at or after this key and log time, ordered by key
  * and then by time. It may belong to a later key. Returns NOENT if there is
- * none.
- */
+ * none. */
 RFS_MUST_USE enum rfs_err undo_seek_record(struct kv *kv, struct bytes key,
 					   int64_t ts_ns,
 					   struct undo_record *record);
@@ -104,19 +89,15 @@ RFS_MUST_USE enum rfs_err undo_seek_record(struct kv *kv, struct bytes key,
 RFS_MUST_USE enum rfs_err undo_next_record(struct kv *kv,
 					   struct undo_record *record);
 
-/*
- * Finds the lowest key at or after `from` that has an undo record at or after
+/* Finds the lowest key at or after `from` that has an undo record at or after
  * the log time ts_ns. It takes two seeks for each past state since ts_ns, and
- * returns FULL if there are more than moments_max of them.
- */
+ * returns FULL if there are more than moments_max of them. */
 RFS_MUST_USE enum rfs_err undo_seek_since(struct kv *kv, struct bytes from,
 					  int64_t ts_ns, uint64_t moments_max,
 					  struct bytes *key);
 
-/*
- * Finds the lowest key at or after `from` that has an undo record with exactly
- * the log time ts_ns.
- */
+/* Finds the lowest key at or after `from` that has an undo record with exactly
+ * the log time ts_ns. */
 RFS_MUST_USE enum rfs_err undo_seek_at(struct kv *kv, struct bytes from,
 				       int64_t ts_ns, struct bytes *key);
 
@@ -138,12 +119,10 @@ RFS_MUST_USE enum rfs_err undo_seek_extent(struct kv *kv,
 void undo_replace_extent(struct apply *a, const struct undo_extent *saved,
 			 uint64_t old_chunk);
 
-/*
- * Removes the undo records of the past state at ts_ns, which is no longer kept.
+/* Removes the undo records of the past state at ts_ns, which is no longer kept.
  * A record moves to the next older state if that state needs it. Otherwise the
  * record is deleted. Each record takes 1 from *budget. Returns true if no
- * record is left.
- */
+ * record is left. */
 bool undo_hand_down(struct apply *a, int64_t ts_ns, uint32_t *budget);
 
 #endif

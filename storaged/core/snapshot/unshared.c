@@ -14,20 +14,14 @@
 #include "storaged/core/machine.h"
 #include "storaged/core/snapshot/undo.h"
 
-/*
- * If only one snapshot or undo point contains some data, it is the "owner" of
+/* If only one snapshot or undo point contains some data, it is the "owner" of
  * that data. An owner is identified by its log time. Data without such an owner
- * gets one of the following values.
- */
-/*
- * The data is only in past states that have no name, and are kept for a limited
- * period (the retention window).
- */
+ * gets one of the following values. */
+/* The data is only in past states that have no name, and are kept for a limited
+ * period (the retention window). */
 #define WINDOW INT64_C(-2)
-/*
- * The data is in the present tree, or is in a snapshot or undo point and also
- * in another past state.
- */
+/* The data is in the present tree, or is in a snapshot or undo point and also
+ * in another past state. */
 #define SHARED INT64_C(-1)
 /* The data is only in past states that have expired or were deleted. */
 #define NOBODY INT64_C(0)
@@ -53,17 +47,13 @@ struct sum {
 	uint64_t bytes;
 };
 
-/*
- * The two newest past states (moments) at or before until_ns. They are cached,
- * because most undo records have the same time as the previous one.
- */
+/* The two newest past states (moments) at or before until_ns. They are cached,
+ * because most undo records have the same time as the previous one. */
 struct viewers {
 	int64_t until_ns;
 	struct moment newer, older; /* all zero if there is no such moment */
-	/*
-	 * True if the past state `newer` is kept only because it has a name, as
-	 * a snapshot does. Deleting that name would end the state.
-	 */
+	/* True if the past state `newer` is kept only because it has a name, as
+	 * a snapshot does. Deleting that name would end the state. */
 	bool ends_at_removal;
 };
 
@@ -82,32 +72,23 @@ struct unshared {
 	} stage;
 	struct undo_extent last; /* the extent that was read last */
 	struct viewers viewers;
-	/*
-	 * The snapshots and undo points. Sorted by log time once all are read.
+	/* The snapshots and undo points. Sorted by log time once all are read.
 	 */
 	struct named *named;
 	size_t named_count, named_capacity;
-	/*
-	 * The scan of the KEY_NAMED or KEY_EXPIRING records continues after
-	 * this log time.
-	 */
+	/* The scan of the KEY_NAMED or KEY_EXPIRING records continues after
+	 * this log time. */
 	int64_t member_ns;
-	/*
-	 * Chunks for which the walk has found some, but not all, of the extents
-	 * that use them.
-	 */
+	/* Chunks for which the walk has found some, but not all, of the extents
+	 * that use them. */
 	struct table chunks;
 	struct table sums;
-	/*
-	 * The bytes that only unnamed past states use (WINDOW), and that are in
-	 * small chunks which came inside log entries.
-	 */
+	/* The bytes that only unnamed past states use (WINDOW), and that are in
+	 * small chunks which came inside log entries. */
 	uint64_t inline_bytes;
 	uint32_t use_count, uses_max;
-	/*
-	 * Chunks that several extents use may be sampled: only one in `stride`
-	 * of them is counted. With 1, all are counted.
-	 */
+	/* Chunks that several extents use may be sampled: only one in `stride`
+	 * of them is counted. With 1, all are counted. */
 	uint64_t stride;
 	bool saw_change;
 	bool lacks_memory;
@@ -144,8 +125,7 @@ static int use_order(const void *left, const void *right)
 	return (a->from > b->from) - (a->from < b->from);
 }
 
-/*
- * For a chunk that several owners (snapshots, or the present tree) use: finds
+/* For a chunk that several owners (snapshots, or the present tree) use: finds
  * the byte ranges that only one owner uses, and adds each to that owner's sum.
  *
  * The loop visits the used ranges in the order of their start. `far` is the
@@ -200,8 +180,7 @@ static void drop(struct unshared *u, struct chunk *chunk)
 	free(chunk);
 }
 
-/*
- * Adds the chunk's bytes to the sums of the snapshots that use it, and forgets
+/* Adds the chunk's bytes to the sums of the snapshots that use it, and forgets
  * the chunk. If only one snapshot uses the chunk, deleting that snapshot would
  * free the whole chunk. So the chunk's unused bytes are added too in that case.
  */
@@ -216,10 +195,8 @@ static void settle(struct unshared *u, struct chunk *chunk)
 	drop(u, chunk);
 }
 
-/*
- * Returns true if the chunk belongs to the sample. Uses the high bits of the
- * hash, because the low bits choose the table's bucket.
- */
+/* Returns true if the chunk belongs to the sample. Uses the high bits of the
+ * hash, because the low bits choose the table's bucket. */
 static bool is_sampled(const struct unshared *u, uint64_t id)
 {
 	return (treehash_inode(id) >> 32) % u->stride == 0;
@@ -333,10 +310,8 @@ static void step_in_named(struct unshared *u, struct kv *kv)
 		qsort(u->named, u->named_count, sizeof(*u->named), named_order);
 }
 
-/*
- * Returns the newest snapshot or undo point at or before the log time ts_ns;
- * all zero if there is none.
- */
+/* Returns the newest snapshot or undo point at or before the log time ts_ns;
+ * all zero if there is none. */
 static struct named named_up_to(const struct unshared *u, int64_t ts_ns)
 {
 	size_t low = 0, high = u->named_count;
@@ -369,12 +344,10 @@ static bool shows(const struct moment *moment, uint64_t map, int64_t after_ns)
 	return moment->ts_ns > after_ns && map < moment->next_ino;
 }
 
-/*
- * Returns the log time of the only snapshot that contains this old extent. If
+/* Returns the log time of the only snapshot that contains this old extent. If
  * there is no such snapshot, returns WINDOW, SHARED or NOBODY. The extent is in
  * the past states up to saved->ts_ns that are newer than the previous saved
- * value of the same key (V1).
- */
+ * value of the same key (V1). */
 static int64_t owner_of(struct unshared *u, struct kv *kv,
 			const struct undo_extent *saved)
 {
@@ -459,11 +432,9 @@ static void step_in_present(struct unshared *u, struct kv *kv)
 	u->stage = IN_REST;
 }
 
-/*
- * Handles a chunk for which the walk found fewer extents than expected, because
+/* Handles a chunk for which the walk found fewer extents than expected, because
  * some were removed meanwhile. A chunk that no longer exists is not counted:
- * compaction may have moved bytes that present files still use.
- */
+ * compaction may have moved bytes that present files still use. */
 static void step_in_rest(struct unshared *u, struct kv *kv)
 {
 	struct chunk *chunk = table_first(&u->chunks);

@@ -1,5 +1,4 @@
-/*
- * Counts for each snapshot the bytes that nothing else uses, which its removal
+/* Counts for each snapshot the bytes that nothing else uses, which its removal
  * alone would free. The unnamed states of the retention window are counted
  * together, as one.
  *
@@ -22,10 +21,8 @@
 
 struct unshared;
 
-/*
- * Begins a count. It keeps up to about uses_max references from extents to
- * chunks in memory, at 150 bytes each. Returns NULL if out of memory.
- */
+/* Begins a count. It keeps up to about uses_max references from extents to
+ * chunks in memory, at 150 bytes each. Returns NULL if out of memory. */
 struct unshared *unshared_new(uint32_t uses_max);
 void unshared_free(struct unshared *u); /* accepts NULL */
 
@@ -37,10 +34,8 @@ RFS_MUST_USE enum rfs_err unshared_step(struct unshared *u, struct kv *kv);
 uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns);
 
 uint64_t unshared_window_bytes(const struct unshared *u);
-/*
- * Returns the part of unshared_window_bytes() that is in inline chunks: small
- * pieces of data that came inside their log entry.
- */
+/* Returns the part of unshared_window_bytes() that is in inline chunks: small
+ * pieces of data that came inside their log entry. */
 uint64_t unshared_window_inline_bytes(const struct unshared *u);
 
 /* Returns true if the walk used a sample, or noticed that a chunk changed

@@ -1,5 +1,4 @@
-/*
- * Lists the earlier versions of a path, or the names that a directory has lost.
+/* Lists the earlier versions of a path, or the names that a directory has lost.
  *
  * When a name or an inode changes, its old value is saved in an "undo record".
  * The search reads the undo records of the path's names and inode, or of the
@@ -36,10 +35,8 @@ struct search {
 	bool is_full;
 };
 
-/*
- * The file tree in a past state, or the present one. The struct points into
- * itself, so it must not be copied.
- */
+/* The file tree in a past state, or the present one. The struct points into
+ * itself, so it must not be copied. */
 struct tree {
 	struct kv *kv;
 	int64_t ts_ns;
@@ -114,10 +111,8 @@ static bool is_snapshot(const struct moment *moment)
 	return moment->name[0] && !moment->end_ns;
 }
 
-/*
- * Returns the log time of the first snapshot or state of the retention window
- * after ts_ns, or NOW_NS if there is none.
- */
+/* Returns the log time of the first snapshot or state of the retention window
+ * after ts_ns, or NOW_NS if there is none. */
 static int64_t stamp_after(struct search *s, int64_t ts_ns)
 {
 	const struct meta_history *history = &s->meta.history;
@@ -162,11 +157,9 @@ static void open_tree(struct search *s, int64_t ts_ns, struct tree *tree)
 		open_moment(s, &moment, tree);
 }
 
-/*
- * Opens the last snapshot or state of the retention window at or before ts_ns.
+/* Opens the last snapshot or state of the retention window at or before ts_ns.
  * Returns false if there is none. After the window was turned off, millions of
- * its states may still await deletion. A binary search skips them.
- */
+ * its states may still await deletion. A binary search skips them. */
 static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 {
 	struct moment moment;
@@ -192,10 +185,8 @@ static bool open_last(struct search *s, int64_t ts_ns, struct tree *tree)
 	return tree->ts_ns != NOW_NS;
 }
 
-/*
- * Returns the log time up to which later states have the same value for this
- * key as `tree` has; NOW_NS if it is still the same.
- */
+/* Returns the log time up to which later states have the same value for this
+ * key as `tree` has; NOW_NS if it is still the same. */
 static int64_t same_until_ns(struct search *s, const struct tree *tree,
 			     struct bytes key)
 {
@@ -207,11 +198,9 @@ static int64_t same_until_ns(struct search *s, const struct tree *tree,
 	return ts_ns ? ts_ns : NOW_NS;
 }
 
-/*
- * Returns true if a search for the time moment->time_ns finds this same past
+/* Returns true if a search for the time moment->time_ns finds this same past
  * state. After a step of the clock, the search may find another state. `next`
- * is the following state, or NULL if the caller has not loaded it.
- */
+ * is the following state, or NULL if the caller has not loaded it. */
 static bool is_found_by_time(struct search *s, const struct moment *moment,
 			     const struct tree *next)
 {
@@ -223,20 +212,16 @@ static bool is_found_by_time(struct search *s, const struct moment *moment,
 	    next->past.moment.time_ns > moment->time_ns &&
 	    !next->past.moment.stepped_from_ns)
 		return true;
-	/*
-	 * Cluster time was set back to before this past state's time. It will
-	 * reach that time again, so the time does not identify the state.
-	 */
+	/* Cluster time was set back to before this past state's time. It will
+	 * reach that time again, so the time does not identify the state. */
 	if (moment->era_ns != s->meta.history.era_ns &&
 	    moment->time_ns >= history_time_ns(&s->meta))
 		return false;
 	const enum rfs_err err =
 		timetravel_find(&s->kv, &s->meta, &question, &answer);
 
-	/*
-	 * BUSY means that the last log entry made this state. A search by time
-	 * will find it after the next entry.
-	 */
+	/* BUSY means that the last log entry made this state. A search by time
+	 * will find it after the next entry. */
 	return err ? err == RFS_ERR_BUSY : answer.moment.tag == moment->tag;
 }
 
@@ -273,11 +258,9 @@ static bool may(struct search *s, struct tree *tree, const struct inode *dir,
 		!past_access_allow(&tree->past, user, dir, wanted));
 }
 
-/*
- * Returns true if the user may see this name. In past states that the cluster
+/* Returns true if the user may see this name. In past states that the cluster
  * keeps by default, some names are hidden even from a user who may list the
- * directory (past_access.h).
- */
+ * directory (past_access.h). */
 static bool sees_name(struct search *s, struct tree *tree, uint64_t dir_ino,
 		      struct bytes name, uint64_t ino)
 {
@@ -317,11 +300,9 @@ static uint32_t links_of(struct kv *kv, uint64_t ino)
 	return inode_load(kv, ino, &inode) == RFS_ERR_OK ? inode.nlink : 0;
 }
 
-/*
- * Returns what became of the inode between one state and the next. `heir` is
+/* Returns what became of the inode between one state and the next. `heir` is
  * what the tree `next` has under the inode's name; heir->ino is 0 if it has
- * nothing there.
- */
+ * nothing there. */
 static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 				 const struct dirent_place *heir)
 {
@@ -335,13 +316,11 @@ static enum version_fate fate_of(const struct inode *inode, struct tree *next,
 		       : VERSION_DELETED;
 }
 
-/*
- * Sets in *found the earliest and the latest time at which a version of a file
+/* Sets in *found the earliest and the latest time at which a version of a file
  * may have ended. `last` is the last past state that shows the version, and
  * `next` is the state after it. `witness` is an inode whose ctime changed when
  * the version ended, such as the directory of a deleted file; 0 if there is
- * none. That ctime is a closer bound than the time of `next`.
- */
+ * none. That ctime is a closer bound than the time of `next`. */
 static void date_end(struct search *s, const struct tree *last,
 		     struct tree *next, uint64_t witness,
 		     struct versions_found *found)
@@ -483,10 +462,8 @@ static bool is_same_version(const struct target *a, const struct target *b)
 		a->inode.version == b->inode.version);
 }
 
-/*
- * Passes the file's version in this tree to the caller's callback. Returns
- * false if the user may not see it there.
- */
+/* Passes the file's version in this tree to the caller's callback. Returns
+ * false if the user may not see it there. */
 static bool offer(struct search *s, struct tree *tree, const struct tree *next,
 		  const struct target *target, struct versions_found *found)
 {
@@ -506,11 +483,9 @@ static bool offer(struct search *s, struct tree *tree, const struct tree *next,
 	return true;
 }
 
-/*
- * Reports the file's version as the first snapshot in (since_ns, last_ns] shows
+/* Reports the file's version as the first snapshot in (since_ns, last_ns] shows
  * it. The path is resolved again in that snapshot, because since_ns comes from
- * the client and is not trusted.
- */
+ * the client and is not trusted. */
 static bool offer_snapshot(struct search *s, struct bytes path,
 			   int64_t since_ns, int64_t last_ns,
 			   const struct target *target,
@@ -531,12 +506,10 @@ static bool offer_snapshot(struct search *s, struct bytes path,
 	       offer(s, &tree, NULL, &then, found);
 }
 
-/*
- * Reports one version of a file. The past states in (since_ns, last->ts_ns]
+/* Reports one version of a file. The past states in (since_ns, last->ts_ns]
  * show this version. If only the present shows it, `last` is the present.
  * `heir` is what the tree `next` has at the path, or NULL if the version is
- * current.
- */
+ * current. */
 static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 			 struct tree *last, struct tree *next,
 			 const struct target *target, const struct target *heir)
@@ -564,12 +537,10 @@ static void give_version(struct search *s, struct bytes path, int64_t since_ns,
 	offer(s, next, NULL, &now, &found);
 }
 
-/*
- * Reports versions of the path until the reply is full. Returns true if no
+/* Reports versions of the path until the reply is full. Returns true if no
  * version is left. The two log times are the position of the search, and are
  * advanced. The version being examined began after *since_ns, and the past
- * states up to *done_ns have been examined.
- */
+ * states up to *done_ns have been examined. */
 static bool follow_path(struct search *s, struct bytes path, int64_t *since_ns,
 			int64_t *done_ns)
 {
@@ -648,8 +619,7 @@ struct name {
 	uint8_t data[INODE_NAME_MAX];
 };
 
-/*
- * The state of a depth-first search for lost names. In each directory it reads
+/* The state of a depth-first search for lost names. In each directory it reads
  * the saved old entries (undo records), and then the present entries, both in
  * the order of readdir cookies. The position at which a client continues
  * contains no names, because the user may not be allowed to see some of them.
@@ -657,10 +627,8 @@ struct name {
 struct walk {
 	struct search s;
 	bool deleted_only;
-	/*
-	 * True if the user may list the search's top directory in the present
-	 * tree.
-	 */
+	/* True if the user may list the search's top directory in the present
+	 * tree. */
 	bool is_listed;
 	uint64_t skipped_dirs;
 
@@ -670,18 +638,14 @@ struct walk {
 		struct name dir;
 	} levels[VERSIONS_DEPTH_MAX + 1];
 	uint64_t cookie; /* cookie of the next entry in the deepest level */
-	/*
-	 * The log time up to which the search has examined the saved old values
+	/* The log time up to which the search has examined the saved old values
 	 * of the entry at `cookie`. NOW_NS once it has examined the old values
-	 * of all entries in the directory.
-	 */
+	 * of all entries in the directory. */
 	int64_t done_ns;
 
 	struct name hints[HINTS]; /* cached results of find_name() */
-	/*
-	 * A cache of the last path that was built: its directory, and the log
-	 * times between which the path is valid.
-	 */
+	/* A cache of the last path that was built: its directory, and the log
+	 * times between which the path is valid. */
 	uint64_t path_dir;
 	int64_t path_from_ns, path_until_ns;
 	size_t path_start;
@@ -714,10 +678,8 @@ static bool read_entry(struct kv *kv, uint64_t dir, uint64_t cookie,
 	return true;
 }
 
-/*
- * Advances *cookie to the directory's next entry that has a saved old value.
- * Returns false if there is no such entry.
- */
+/* Advances *cookie to the directory's next entry that has a saved old value.
+ * Returns false if there is no such entry. */
 static bool seek_changed(struct search *s, uint64_t dir, uint64_t *cookie)
 {
 	struct bytes found;
@@ -827,11 +789,9 @@ static struct bytes path_of(struct walk *w, struct tree *tree, uint64_t dir)
 
 /* --- lost names --- */
 
-/*
- * The directory entry at w->cookie changed between the past state `last` and
+/* The directory entry at w->cookie changed between the past state `last` and
  * the next state. Reports the entry if its name stopped leading to the same
- * inode.
- */
+ * inode. */
 static void give_if_lost(struct walk *w, uint64_t dir, struct tree *last)
 {
 	struct search *s = &w->s;
@@ -869,8 +829,7 @@ static bool is_entry_of_file(struct kv *kv, struct bytes value)
 	       place.type != INODE_TYPE_DIR;
 }
 
-/*
- * Returns the log time until which the directory entry at w->cookie always
+/* Returns the log time until which the directory entry at w->cookie always
  * named a file, though perhaps not the same one. The search starts at `record`,
  * a saved old value of that entry. Returns NOW_NS if the entry still names a
  * file, and 0 if `record` names none.
@@ -955,10 +914,8 @@ static bool enter(struct walk *w, uint64_t cookie)
 	return true;
 }
 
-/*
- * Advances w->cookie to the next subdirectory. Returns NOENT if there is none,
- * and BUSY if question->reads_max was reached first.
- */
+/* Advances w->cookie to the next subdirectory. Returns NOENT if there is none,
+ * and BUSY if question->reads_max was reached first. */
 static enum rfs_err seek_subdir(struct walk *w)
 {
 	const uint64_t dir = w->levels[w->depth].dir.ino;
@@ -994,11 +951,9 @@ static bool is_delegated(const struct walk *w)
 				      w->levels[w->depth].dir.ino);
 }
 
-/*
- * Does one step of the search. Returns NOENT if the search has ended. Returns
+/* Does one step of the search. Returns NOENT if the search has ended. Returns
  * BUSY if it meets a directory that is delegated to another client, which may
- * have unsent changes.
- */
+ * have unsent changes. */
 static enum rfs_err step(struct walk *w)
 {
 	if (w->done_ns != NOW_NS) {

@@ -1,5 +1,4 @@
-/*
- * Finds the earlier versions of a path, and the names that directories have
+/* Finds the earlier versions of a path, and the names that directories have
  * lost (rule V30). It searches the snapshots and the retention window. Each of
  * their past states is called a "moment".
  *
@@ -30,15 +29,11 @@
 /* One version. Its pointers are valid only during take(). */
 struct versions_found {
 	struct inode inode; /* the attributes of this version */
-	/*
-	 * A past state, such as a snapshot, that shows the version. NULL if
-	 * only the present shows it.
-	 */
+	/* A past state, such as a snapshot, that shows the version. NULL if
+	 * only the present shows it. */
 	const struct moment *moment;
-	/*
-	 * True if a user who asks for moment->time_ns gets this very state, now
-	 * and later (timetravel.h).
-	 */
+	/* True if a user who asks for moment->time_ns gets this very state, now
+	 * and later (timetravel.h). */
 	bool is_found_by_time;
 	enum version_fate fate;
 	/* The version ended between these cluster times; both are 0 if it is
@@ -49,36 +44,26 @@ struct versions_found {
 	/* The remaining fields are set only by versions_find_lost(). */
 	bool name_exists; /* The directory has the name again now. */
 	struct bytes name;
-	/*
-	 * The directory's path in that past state, with a slash at each end. It
+	/* The directory's path in that past state, with a slash at each end. It
 	 * is empty if the path is too long, or if the search for one of its
-	 * names took too many reads.
-	 */
+	 * names took too many reads. */
 	struct bytes dir_path;
 };
 
 struct versions_question {
 	struct command_user user;
-	/*
-	 * Paths begin at the directory `root`. A past state is searched only if
-	 * root_path led to that directory at that time (X10).
-	 */
+	/* Paths begin at the directory `root`. A past state is searched only if
+	 * root_path led to that directory at that time (X10). */
 	uint64_t root;
 	const char *root_path;
-	/*
-	 * Limits the work for one page of results. The page ends after the step
-	 * in which the database reads exceed this number.
-	 */
+	/* Limits the work for one page of results. The page ends after the step
+	 * in which the database reads exceed this number. */
 	uint64_t reads_max;
-	/*
-	 * Where to continue: versions_page.position of the previous page. Empty
-	 * for the first page.
-	 */
+	/* Where to continue: versions_page.position of the previous page. Empty
+	 * for the first page. */
 	struct bytes position;
-	/*
-	 * Receives each version that is found. Returns false if the page of
-	 * results has no room for a further one.
-	 */
+	/* Receives each version that is found. Returns false if the page of
+	 * results has no room for a further one. */
 	bool (*take)(void *ctx, const struct versions_found *found);
 	/* Returns true if the present directory is delegated to another client,
 	 * which may have unsent changes for it. The callback may move the
@@ -95,8 +80,7 @@ struct versions_page {
 	uint64_t skipped_dirs;
 };
 
-/*
- * Lists the versions that the path has led to, oldest first. No symbolic link
+/* Lists the versions that the path has led to, oldest first. No symbolic link
  * is followed. A version of a file lasts while its inode number and
  * inode.version stay the same. A directory is one version for as long as it has
  * the path.
@@ -111,8 +95,7 @@ RFS_MUST_USE enum rfs_err
 versions_find_of_path(struct kv *kv, const struct versions_question *question,
 		      struct bytes path, struct versions_page *page);
 
-/*
- * Lists each name that the directory has lost or given to another inode, with
+/* Lists each name that the directory has lost or given to another inode, with
  * the last past state that shows the name. dir is an inode number of the
  * present or of the past. With deleted_below, only deleted files are listed,
  * but also from all directories that are below dir now.

@@ -1,8 +1,6 @@
-/*
- * Computes the "shift" at each log entry: the offset from the log's internal
+/* Computes the "shift" at each log entry: the offset from the log's internal
  * time to cluster time, which users see. Also applies the commands that steer
- * the shift.
- */
+ * the shift. */
 #include "storaged/core/time/entrytime.h"
 
 #include <stdlib.h>
@@ -18,12 +16,10 @@ void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 		const int64_t was_ms = time->shift_ns / NS_PER_MS;
 
 		*time = filetime_advance(*time, elapsed_ns);
-		/*
-		 * The "shift" is the offset from log time to cluster time.
+		/* The "shift" is the offset from log time to cluster time.
 		 * Mounts of earlier releases know only its present value, and
 		 * not the rate at which it changes. So they must be told
-		 * whenever it has changed by 1 ms.
-		 */
+		 * whenever it has changed by 1 ms. */
 		a->effects->time_shifted |=
 			time->line.serial &&
 			time->shift_ns / NS_PER_MS != was_ms;
@@ -80,13 +76,11 @@ void entrytime_follow(struct meta *meta, const struct machine_entry *entry)
 	meta->ts_ns = entry->ts_ns;
 }
 
-/*
- * The offset from log time to cluster time may follow a piecewise linear
+/* The offset from log time to cluster time may follow a piecewise linear
  * function, time->line. Its last segment has only the long-term rate. The
  * earlier segments also slew an error away. So take the offset's change from
  * now until the last segment begins, and subtract what the long-term rate
- * contributes. The rest is the error that remains to be slewed.
- */
+ * contributes. The rest is the error that remains to be slewed. */
 int64_t entrytime_unslewed_ns(const struct filetime *time)
 {
 	const struct shiftline *line = &time->line;

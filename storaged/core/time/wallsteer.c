@@ -1,8 +1,6 @@
-/*
- * Corrects cluster time ("file time") from the nodes' votes on the date. The
+/* Corrects cluster time ("file time") from the nodes' votes on the date. The
  * result is a new rate, a slew or a step of the "shift", the offset from the
- * log's time to cluster time.
- */
+ * log's time to cluster time. */
 #include "storaged/core/time/wallsteer.h"
 
 #include <stdlib.h>
@@ -10,33 +8,25 @@
 
 #include "common/check.h"
 
-/*
- * The largest frequency correction that an ordinary oscillator needs. It is
+/* The largest frequency correction that an ordinary oscillator needs. It is
  * half of the largest normal rate, so that a slew can always be added to it. A
  * worse oscillator may need a change of rate that is not announced ahead (a
- * "turn").
- */
+ * "turn"). */
 #define CRUISE_ORDINARY_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
 #define CRUISE_MAX_PPB	    (SHIFTLINE_STEEPEST_PPB / 2)
 /* The rates of two ordinary oscillators differ by less than this. */
 #define UNLIKE_PPB 400000
-/*
- * A change of rate is normally announced SHIFTLINE_LEAD_NS before it takes
+/* A change of rate is normally announced SHIFTLINE_LEAD_NS before it takes
  * effect. If the rate is wrong by this much, the clock's error reaches the
- * tolerated limit during that wait.
- */
+ * tolerated limit during that wait. */
 #define LEAD_SPOILS_PPB 80000
-/*
- * The fastest slew for a correction that begins at once (FILETIME_TURN). The
- * clock that programs read from shared memory catches up at the same rate.
- */
+/* The fastest slew for a correction that begins at once (FILETIME_TURN). The
+ * clock that programs read from shared memory catches up at the same rate. */
 #define TURN_SLEW_PPB  (PPB / 12)
 #define SHORT_TREND_NS (30 * NS_PER_SEC)
-/*
- * A clock error is slewed away over this time, unless that would exceed the
+/* A clock error is slewed away over this time, unless that would exceed the
  * largest rate. For example, an error of 10 ms gives a slew of 40 ppm, which
- * NTP clients follow without a step.
- */
+ * NTP clients follow without a step. */
 #define SPREAD_NS	    (256 * NS_PER_SEC)
 #define SPREAD_REFERENCE_NS (8 * NS_PER_SEC)
 #define SPREAD_URGENT_NS    NS_PER_SEC
@@ -75,12 +65,10 @@ static bool has_own(const struct wallsteer_round *round)
 	return round->of_reference && round->own_bound_ns > 0;
 }
 
-/*
- * `most` is the range of clock offsets that the majority of nodes supports. If
+/* `most` is the range of clock offsets that the majority of nodes supports. If
  * the leader has its own reading of UTC, returns that reading, because it has
  * no error from a round trip. Returns `most` if there is no such reading, if
- * the majority contradicts it, or if the majority's clocks are far apart.
- */
+ * the majority contradicts it, or if the majority's clocks are far apart. */
 static struct interval narrow(const struct wallsteer_round *round,
 			      struct interval most)
 {
@@ -121,11 +109,9 @@ static void extend(struct wallsteer *steer, struct wallsteer_point point)
 	steer->last = point;
 }
 
-/*
- * Adds a round's measured clock offset to the series from which the rate is
+/* Adds a round's measured clock offset to the series from which the rate is
  * estimated. A point far off the trend begins a new series, because a clock
- * that was set says nothing about the rate.
- */
+ * that was set says nothing about the rate. */
 static void add_point(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct interval most)
 {
@@ -136,11 +122,9 @@ static void add_point(struct wallsteer *steer,
 	if (half_ns > tolerance_ns(round) ||
 	    (steer->count > 0 && point.ts_ns <= steer->last.ts_ns))
 		return;
-	/*
-	 * With only two points, a jump of the clocks between them looks like a
+	/* With only two points, a jump of the clocks between them looks like a
 	 * rate. A third point reveals that only if it comes late enough after
-	 * the second. This one comes too early, so drop the first point.
-	 */
+	 * the second. This one comes too early, so drop the first point. */
 	if (steer->count == 2 &&
 	    point.ts_ns - steer->last.ts_ns < span_ns(steer) / 2)
 		*steer = (struct wallsteer){1, steer->last, steer->last};
@@ -159,11 +143,9 @@ static void add_point(struct wallsteer *steer,
 	extend(steer, point);
 }
 
-/*
- * Returns the rate that the clock offset should keep in the long run. That is
+/* Returns the rate that the clock offset should keep in the long run. That is
  * the measured trend, if it differs from the present rate was_ppb by more than
- * its measurement error. Otherwise returns was_ppb.
- */
+ * its measurement error. Otherwise returns was_ppb. */
 static int32_t cruise_ppb(const struct wallsteer *steer,
 			  const struct wallsteer_round *round, int32_t was_ppb)
 {
@@ -173,11 +155,9 @@ static int32_t cruise_ppb(const struct wallsteer *steer,
 		clip(trend_ppb(steer), -CRUISE_MAX_PPB, CRUISE_MAX_PPB);
 	int64_t error_ppb = trend_error_ppb(steer, tolerance_ns(round) / 10);
 
-	/*
-	 * Without a time reference, a new rate is announced ahead and stays for
+	/* Without a time reference, a new rate is announced ahead and stays for
 	 * minutes. So a short measurement changes the rate only if the
-	 * difference is large.
-	 */
+	 * difference is large. */
 	if (!round->of_reference && span_ns(steer) < SHORT_TREND_NS)
 		error_ppb = UNLIKE_PPB + 4 * error_ppb;
 	return llabs(ppb - was_ppb) > error_ppb ? (int32_t)ppb : was_ppb;
@@ -192,11 +172,9 @@ void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
 
 	if (half_ns > FILETIME_STEP_NS)
 		return;
-	/*
-	 * Restart the measurement after a new epoch or a clock disruption. Also
+	/* Restart the measurement after a new epoch or a clock disruption. Also
 	 * restart if the first reading was far less precise than this one, as
-	 * happens early in an epoch.
-	 */
+	 * happens early in an epoch. */
 	if (epoch != pace->epoch || disruptions != pace->disruptions ||
 	    pace->trend.first.half_ns > 2 * half_ns + NS_PER_MS)
 		pace->trend.count = 0;
@@ -233,12 +211,10 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 
 /* --- orders: log commands that correct cluster time --- */
 
-/*
- * Returns an order (a log command that corrects cluster time) that only records
+/* Returns an order (a log command that corrects cluster time) that only records
  * `word`. That value says whether an administrator has set the date. The order
  * keeps the long-term rate of `line`, and does not slew. So its field slew_ppb
- * is free to encode `word`.
- */
+ * is free to encode `word`. */
 static struct filetime_order marking(const struct shiftline *line,
 				     enum filetime_move move,
 				     enum shiftline_word word)
@@ -279,13 +255,11 @@ bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
 	       filetime_is_shift(order->amount_ns);
 }
 
-/*
- * Fills *order with a step of cluster time if the error is too large to slew;
+/* Fills *order with a step of cluster time if the error is too large to slew;
  * otherwise returns false. `most` is the range of offsets that the majority of
  * clocks supports. A step goes to the low end of `most`, because a clock that
  * is late can be repaired by another step forward. Only a step back goes to the
- * high end, and only if the clocks disagree widely.
- */
+ * high end, and only if the clocks disagree widely. */
 static bool order_step(const struct wallvote_verdict *verdict,
 		       struct interval most, int64_t shift_ns,
 		       struct filetime_order *order)
@@ -310,10 +284,8 @@ static bool order_step(const struct wallvote_verdict *verdict,
 	return true;
 }
 
-/*
- * Returns the offset of cluster time (the shift) at the log time ts_ns, as if
- * the present slew were complete already.
- */
+/* Returns the offset of cluster time (the shift) at the log time ts_ns, as if
+ * the present slew were complete already. */
 static int64_t aim_ns(struct filetime time, int64_t ts_ns)
 {
 	const int64_t end_ns = time.line.bend_ts_ns[SHIFTLINE_BENDS - 1];
@@ -336,11 +308,9 @@ static bool has_one_band(const struct shiftline *line)
 	       shiftline_band_ppb(line->rate_ppb[1]) == band_ppb;
 }
 
-/*
- * The rate of cluster time may normally change only within a range of 1000 ppm,
+/* The rate of cluster time may normally change only within a range of 1000 ppm,
  * its band. This function returns extra_ppb, limited so that rate_ppb +
- * extra_ppb stays in the band of rate_ppb.
- */
+ * extra_ppb stays in the band of rate_ppb. */
 static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 {
 	const int64_t band_ppb = shiftline_band_ppb(rate_ppb);
@@ -352,11 +322,9 @@ static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
 	return clip(extra_ppb, low_ppb - rate_ppb, high_ppb - rate_ppb);
 }
 
-/*
- * The facts from which a slew of cluster time is planned, as of the log time
+/* The facts from which a slew of cluster time is planned, as of the log time
  * ts_ns. Cluster time is log time plus an offset. `time` has the offset in use,
- * and `most` is the range of offsets that the clocks of most nodes support.
- */
+ * and `most` is the range of offsets that the clocks of most nodes support. */
 struct course {
 	struct interval most;
 	struct filetime time;
@@ -371,11 +339,9 @@ static struct interval most_after(const struct course *c, int64_t after_ns)
 	return wallsteer_moved(c->most, 0, after_ns, c->cruise_ppb);
 }
 
-/*
- * Returns the correction that cluster time needs after_ns from now. It aims at
+/* Returns the correction that cluster time needs after_ns from now. It aims at
  * the middle of the range that the majority of clocks supports. If that range
- * is wide, it aims a little inside the nearer end.
- */
+ * is wide, it aims a little inside the nearer end. */
 static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 {
 	const struct interval then = most_after(c, after_ns);
@@ -387,8 +353,7 @@ static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 	       filetime_advance(c->time, after_ns).shift_ns;
 }
 
-/*
- * Returns true if cluster time needs no new correction.
+/* Returns true if cluster time needs no new correction.
  *
  * A fast slew needs special care in two ways. First, it always misses its aim a
  * little, because its log entry takes time to commit. So a larger error is
@@ -412,13 +377,11 @@ static bool is_on_course(const struct course *c, int64_t after_ns)
 		aim_ns(c->time, c->ts_ns + after_ns));
 }
 
-/*
- * Returns true if the rate of cluster time must change at once (a "turn"),
+/* Returns true if the rate of cluster time must change at once (a "turn"),
  * instead of being announced ahead. Programs that read cluster time see a turn
  * as a disruption. With an external time reference they read that reference
  * instead, so a turn does no harm. Without one, a turn is used only for an
- * unusual oscillator that an announced change cannot correct.
- */
+ * unusual oscillator that an announced change cannot correct. */
 static bool needs_turn(const struct wallsteer_round *round,
 		       const struct course *c)
 {
@@ -439,11 +402,9 @@ static bool needs_turn(const struct wallsteer_round *round,
 		       llabs(wanted_ppb) / 4;
 }
 
-/*
- * Fills *order with a slew towards the majority's clocks. Returns false if none
+/* Fills *order with a slew towards the majority's clocks. Returns false if none
  * is needed or possible. The error is computed for the time at which the slew
- * would begin.
- */
+ * would begin. */
 static bool order_slew(const struct wallsteer_round *round, struct course c,
 		       struct filetime_order *order)
 {
@@ -481,8 +442,7 @@ bool wallsteer_decide(struct wallsteer *steer,
 	if (round->verdict.is_held || !filetime_is_shift(most.low_ns) ||
 	    !filetime_is_shift(most.high_ns))
 		return false;
-	/*
-	 * The hosts' clocks have caught up with the date that the administrator
+	/* The hosts' clocks have caught up with the date that the administrator
 	 * set, so that date need not override them any more. This command
 	 * changes neither offset nor rate, so it need not be announced ahead.
 	 */
@@ -505,10 +465,8 @@ bool wallsteer_decide(struct wallsteer *steer,
 	    !order_slew(round, (struct course){most, time, ts_ns, room_ns, ppb},
 			order))
 		return false;
-	/*
-	 * The rate has changed. Oscillators wander, so compute the next rate
-	 * from later measurements only.
-	 */
+	/* The rate has changed. Oscillators wander, so compute the next rate
+	 * from later measurements only. */
 	if (order->cruise_ppb != was_ppb)
 		*steer = (struct wallsteer){1, steer->last, steer->last};
 	return true;

@@ -1,7 +1,5 @@
-/*
- * The nodes vote on the date. This file chooses which clock a node votes with,
- * and lets the leader weigh a round of votes.
- */
+/* The nodes vote on the date. This file chooses which clock a node votes with,
+ * and lets the leader weigh a round of votes. */
 #include "storaged/core/time/wallvote.h"
 
 #include <stdlib.h>
@@ -9,8 +7,7 @@
 
 #include "common/check.h"
 
-/*
- * A step of cluster time makes the earlier votes of wall clocks out of date.
+/* A step of cluster time makes the earlier votes of wall clocks out of date.
  * timesyncd needs at most this long to notice the step and withdraw its vote.
  */
 #define SEEN_NS (5 * NS_PER_SEC)
@@ -22,13 +19,11 @@ static bool is_within(int64_t a_ns, int64_t b_ns, int64_t room_ns)
 	return llabs(a_ns - b_ns) <= room_ns;
 }
 
-/*
- * Returns the time that this node submits as its reading of UTC, or 0 if it has
+/* Returns the time that this node submits as its reading of UTC, or 0 if it has
  * none. Normally that is the time of its reference. A host whose wall clock is
  * steered to UTC submits the wall clock instead in two cases. Either the
  * reference is lost (holdover), or the reference has jumped and the wall clock
- * has not followed. So cluster time jumps only when the host's clock does.
- */
+ * has not followed. So cluster time jumps only when the host's clock does. */
 static int64_t utc_answer_ns(const struct wallvote_host *host)
 {
 	if (host->utc_ns != 0 &&
@@ -42,13 +37,11 @@ static int64_t utc_answer_ns(const struct wallvote_host *host)
 	return 0;
 }
 
-/*
- * Returns true if the wall clock may vote in place of a configured time
+/* Returns true if the wall clock may vote in place of a configured time
  * reference that does not answer. Normally it may not: cluster time that has
  * once followed UTC is better than a wall clock that nothing corrects. One
  * exception is a wall clock that was steered until the host shut down. That
- * clock was right then, and has kept running while the power was off.
- */
+ * clock was right then, and has kept running while the power was off. */
 static bool may_stand_in(const struct wallvote_host *host)
 {
 	if (host->file_ns == 0 || host->age_ns < WALLVOTE_REFERENCE_PATIENCE_NS)
@@ -60,11 +53,9 @@ static bool may_stand_in(const struct wallvote_host *host)
 		!is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS));
 }
 
-/*
- * Returns how much this host's wall clock counts as evidence for the date. A
+/* Returns how much this host's wall clock counts as evidence for the date. A
  * clock that is steered to cluster time must not correct cluster time. The two
- * would preserve any error of the rate, and drift away together.
- */
+ * would preserve any error of the rate, and drift away together. */
 static enum evidence_worth clock_worth(const struct wallvote_host *host)
 {
 	if (host->worth == EVIDENCE_LOST)
@@ -92,17 +83,13 @@ struct wallvote_answer wallvote_answer(const struct wallvote_host *host)
 
 /* --- the leader --- */
 
-/*
- * A round of clock votes, and the offset from log time to cluster time at its
- * beginning.
- */
+/* A round of clock votes, and the offset from log time to cluster time at its
+ * beginning. */
 struct count {
 	const struct wallvote_round *round;
 	int64_t shift_ns;
-	/*
-	 * Log time at which the administrator set the date, if that was recent
-	 * or the date still overrides the clocks. Otherwise INT64_MIN.
-	 */
+	/* Log time at which the administrator set the date, if that was recent
+	 * or the date still overrides the clocks. Otherwise INT64_MIN. */
 	int64_t word_ts_ns;
 };
 
@@ -127,11 +114,9 @@ static bool reads_utc(const struct count *c, const struct wallvote *vote)
 	return vote->is_utc;
 }
 
-/*
- * Returns true if the voter's clock agrees with the date that the administrator
+/* Returns true if the voter's clock agrees with the date that the administrator
  * gave the cluster. If the voter's clock was itself set by hand after that, a
- * larger difference still counts as agreement.
- */
+ * larger difference still counts as agreement. */
 static bool shows_word(const struct count *c, const struct wallvote *vote)
 {
 	return shows(c, vote,
@@ -139,8 +124,7 @@ static bool shows_word(const struct count *c, const struct wallvote *vote)
 						     : FILETIME_STEP_NS);
 }
 
-/*
- * Returns true if some nodes have UTC and the vote is far from all of them. UTC
+/* Returns true if some nodes have UTC and the vote is far from all of them. UTC
  * from a minority cannot move cluster time, but no wall clock may overrule it.
  */
 static bool contradicts_utc(const struct count *c, const struct wallvote *vote)
@@ -158,12 +142,10 @@ static bool contradicts_utc(const struct count *c, const struct wallvote *vote)
 	return has_utc;
 }
 
-/*
- * Returns false for clock votes that are out of date. A steered clock that has
+/* Returns false for clock votes that are out of date. A steered clock that has
  * not yet followed a step of cluster time must not undo that step. Nor may a
  * clock count that was set before the administrator last set the cluster's
- * date.
- */
+ * date. */
 static bool is_current(const struct count *c, const struct wallvote *vote)
 {
 	if (vote->worth == EVIDENCE_STEERED &&
@@ -226,13 +208,11 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 			   weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY,
 	};
 
-	/*
-	 * slewed_ns is the largest backward correction that is slewed; a larger
+	/* slewed_ns is the largest backward correction that is slewed; a larger
 	 * one is a step. A step back breaks the order of ctimes (F6), so the
 	 * limit is normally high. It is low in two cases: the administrator has
 	 * set the date, or the correction only undoes the downtime that was
-	 * guessed at a cold start.
-	 */
+	 * guessed at a cold start. */
 	verdict.slewed_ns =
 		all.rank == EVIDENCE_WORD ||
 				verdict.most.high_ns >= round->past_shift_ns

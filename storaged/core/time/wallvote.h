@@ -1,5 +1,4 @@
-/*
- * The nodes' vote on cluster time ("file time", common/filetime.h). This covers
+/* The nodes' vote on cluster time ("file time", common/filetime.h). This covers
  * each voter's answer, and how the leader weighs the answers by the ranking of
  * evidence (common/evidence.h).
  *
@@ -15,14 +14,11 @@
 #include "common/filetime.h"
 #include "common/interval.h"
 
-/*
- * An error of cluster time below this is not worth a log entry to correct it.
+/* An error of cluster time below this is not worth a log entry to correct it.
  */
 #define WALLVOTE_TOLERANCE_NS (10 * NS_PER_MS)
-/*
- * After a start, the configured time references get this long to answer. Only
- * then may the wall clock vote in their place.
- */
+/* After a start, the configured time references get this long to answer. Only
+ * then may the wall clock vote in their place. */
 #define WALLVOTE_REFERENCE_PATIENCE_NS (20 * NS_PER_SEC)
 
 /* The clocks of one node at one instant; times are Unix time. */
@@ -36,10 +32,8 @@ struct wallvote_host {
 	 * it. */
 	int64_t own_ns;
 	enum evidence_worth worth;
-	/*
-	 * True if timesyncd steers this host's wall clock (the option
-	 * discipline_system_clock).
-	 */
+	/* True if timesyncd steers this host's wall clock (the option
+	 * discipline_system_clock). */
 	bool steers;
 	bool follows_utc;   /* the clock is steered to UTC, also in holdover */
 	bool follows_files; /* own_ns is steered to cluster time */
@@ -62,10 +56,8 @@ struct wallvote {
 	struct interval shift;
 	enum evidence_worth worth;
 	bool is_utc;
-	/*
-	 * Log time at which the voter's clock was last set; 0 if it was not set
-	 * since its boot.
-	 */
+	/* Log time at which the voter's clock was last set; 0 if it was not set
+	 * since its boot. */
 	int64_t set_ts_ns;
 };
 
@@ -76,45 +68,33 @@ struct wallvote_round {
 	uint32_t count; /* number of votes; at most voter_count */
 	uint32_t voter_count;
 	int64_t ts_ns; /* log time at which the round began */
-	/*
-	 * The offset from log time to cluster time before an unconfirmed jump,
+	/* The offset from log time to cluster time before an unconfirmed jump,
 	 * or INT64_MAX if there is no such jump. When the whole cluster
 	 * restarts, its time jumps forward by the guessed downtime. That jump
-	 * is unconfirmed until a majority of the nodes agrees with it.
-	 */
+	 * is unconfirmed until a majority of the nodes agrees with it. */
 	int64_t past_shift_ns;
 };
 
 struct wallvote_verdict {
 	enum evidence_rank rank;
-	/*
-	 * The range of offsets from log time to cluster time that the votes
-	 * allow.
-	 */
+	/* The range of offsets from log time to cluster time that the votes
+	 * allow. */
 	struct interval most;
-	/*
-	 * The lowest offset from log time to cluster time that a step of the
-	 * time may set.
-	 */
+	/* The lowest offset from log time to cluster time that a step of the
+	 * time may set. */
 	int64_t floor_ns;
-	/*
-	 * If cluster time is ahead of the votes by up to this much, it is
-	 * slewed instead of being stepped back.
-	 */
+	/* If cluster time is ahead of the votes by up to this much, it is
+	 * slewed instead of being stepped back. */
 	int64_t slewed_ns;
-	/*
-	 * True while a date that the administrator has set overrides the hosts'
+	/* True while a date that the administrator has set overrides the hosts'
 	 * clocks. The field `most` then still describes the hosts' clocks, so
-	 * it must not be used to correct cluster time.
-	 */
+	 * it must not be used to correct cluster time. */
 	bool is_held;
 	bool confirms; /* A majority confirms that cluster time is not ahead. */
 };
 
-/*
- * Weighs a round of votes on the date. `time` is the state of cluster time at
- * any log entry since the round began.
- */
+/* Weighs a round of votes on the date. `time` is the state of cluster time at
+ * any log entry since the round began. */
 struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 				       const struct filetime *time);
 

@@ -1,7 +1,5 @@
-/*
- * Applies COMMAND_CLONE, which copies a list of files from a snapshot or other
- * past state. Each item runs as an ordinary MKDIR, SYMLINK, MKNOD or LINK.
- */
+/* Applies COMMAND_CLONE, which copies a list of files from a snapshot or other
+ * past state. Each item runs as an ordinary MKDIR, SYMLINK, MKNOD or LINK. */
 #include "storaged/core/tree/clone.h"
 
 #include <string.h>
@@ -20,10 +18,8 @@
  * content nor extended attributes. */
 #define XATTRS_MAX	 64u
 #define XATTRS_MAX_BYTES 8192u
-/*
- * The search for a source file's extents must skip those that did not exist in
- * the source's snapshot. This is the most that it may skip.
- */
+/* The search for a source file's extents must skip those that did not exist in
+ * the source's snapshot. This is the most that it may skip. */
 #define PASSES_MAX 2048u
 
 /* The source of a copy. Its names and values are copied into `room`, because a
@@ -221,10 +217,8 @@ enum rfs_err clone_run(struct apply *a)
 	const bool has_item = clone_list_next(&r, &item);
 
 	CHECK(has_item);
-	/*
-	 * The result reports the new inodes as a first number and a count. So
-	 * stop if the next number would not be consecutive.
-	 */
+	/* The result reports the new inodes as a first number and a count. So
+	 * stop if the next number would not be consecutive. */
 	const enum rfs_err err =
 		a->meta.next_ino == result.first_ino + a->part
 			? run_item(a, &item, &result.is_last_bare)

@@ -1,5 +1,4 @@
-/*
- * Copies many inodes from a snapshot or other past state in one log entry
+/* Copies many inodes from a snapshot or other past state in one log entry
  * (common/clone_list.h).
  *
  * A copy has the owner, mode, atime, mtime, extended attributes and extents of
@@ -18,10 +17,8 @@
 
 #include "storaged/core/apply.h"
 
-/*
- * A log entry begins to copy no further file after it has handled this many
- * extents and extended attributes. So its work stays bounded (F26).
- */
+/* A log entry begins to copy no further file after it has handled this many
+ * extents and extended attributes. So its work stays bounded (F26). */
 #define CLONE_RECORDS_MAX 2048u
 
 /* State that is kept from one item of an entry to the next. */
@@ -30,11 +27,9 @@ struct clone_progress {
 	uint64_t record_count;
 };
 
-/*
- * Applies the item of a COMMAND_CLONE at the offset a->part_at in its data.
+/* Applies the item of a COMMAND_CLONE at the offset a->part_at in its data.
  * Returns PERM if the user is not root, NOENT if the source or its snapshot is
- * missing, or an error of MKNOD or LINK.
- */
+ * missing, or an error of MKNOD or LINK. */
 enum rfs_err clone_run(struct apply *a);
 
 #endif

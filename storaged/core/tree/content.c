@@ -15,10 +15,8 @@
 #include "storaged/core/record/stamp.h"
 #include "storaged/core/session/leases.h"
 
-/*
- * A copy from a snapshot or other past state must skip the extents that did not
- * exist in that state. This is the most that it may skip.
- */
+/* A copy from a snapshot or other past state must skip the extents that did not
+ * exist in that state. This is the most that it may skip. */
 #define PASSES_MAX 16384u
 
 static enum rfs_err check_regular(const struct inode *inode)
@@ -29,10 +27,8 @@ static enum rfs_err check_regular(const struct inode *inode)
 					       : RFS_ERR_INVALID;
 }
 
-/*
- * Loads the command's inode, and checks that it is a regular file that the user
- * may write.
- */
+/* Loads the command's inode, and checks that it is a regular file that the user
+ * may write. */
 static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 {
 	enum rfs_err err = inode_load(a->kv, a->command->ino, inode);
@@ -44,10 +40,8 @@ static enum rfs_err load_regular(struct apply *a, struct inode *inode)
 
 /* ---- setattr --------------------------------------------------------- */
 
-/*
- * Returns the offset at which the file's stored extents end. That may be beyond
- * the size, if the extents of an earlier truncation are not all deleted yet.
- */
+/* Returns the offset at which the file's stored extents end. That may be beyond
+ * the size, if the extents of an earlier truncation are not all deleted yet. */
 static uint64_t end_of_map(const struct inode *inode)
 {
 	return inode->remap.to > inode->size_bytes ? inode->remap.to
@@ -58,10 +52,8 @@ static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
 
-	/*
-	 * A truncation to 0 never waits, because it discards the file's whole
-	 * map of extents at once.
-	 */
+	/* A truncation to 0 never waits, because it discards the file's whole
+	 * map of extents at once. */
 	if (!(command->set_mask & COMMAND_SET_SIZE) ||
 	    command->size_bytes == 0 ||
 	    command->size_bytes >= inode->size_bytes)
@@ -232,8 +224,7 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 	return RFS_ERR_OK;
 }
 
-/*
- * A write carries the time at which the mount accepted it. Returns true if the
+/* A write carries the time at which the mount accepted it. Returns true if the
  * file gets that time because an outage has delayed the write. No file
  * delegation is needed for this.
  *
@@ -248,13 +239,11 @@ static bool is_late_stamp(const struct apply *a, const struct inode *inode)
 	       stamp_ns < a->file_ns - STAMP_LATE_NS;
 }
 
-/*
- * Returns true if the file gets the mtime that the write command carries,
+/* Returns true if the file gets the mtime that the write command carries,
  * instead of the time of the commit. A mount that has the file for itself (a
  * file delegation) shows that mtime to programs before the commit, so it must
  * not change (Q4). An outage may have ended the delegation since;
- * is_late_stamp() covers that case.
- */
+ * is_late_stamp() covers that case. */
 static bool has_stamp(struct apply *a, const struct inode *inode)
 {
 	const struct command *command = a->command;
@@ -320,10 +309,8 @@ enum rfs_err content_write_set(struct apply *a)
 
 /* ---- fallocate ------------------------------------------------------- */
 
-/*
- * Collapses a range of the file, or inserts a hole, as fallocate(2) does. The
- * data after the range moves.
- */
+/* Collapses a range of the file, or inserts a hole, as fallocate(2) does. The
+ * data after the range moves. */
 static enum rfs_err move_content(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;
@@ -419,8 +406,7 @@ static bool overlaps(const struct command *command, uint64_t bytes)
 	       to < from + bytes;
 }
 
-/*
- * A copy from a past state, such as a snapshot, searches for the source's
+/* A copy from a past state, such as a snapshot, searches for the source's
  * extents. Call this if that search has stopped at its limit of work. It
  * shortens *range to the part whose content is known.
  *
@@ -447,10 +433,8 @@ static enum rfs_err keep_known(const struct past *past,
 	return RFS_ERR_OK;
 }
 
-/*
- * Copies up to *bytes from the source into `inode` by sharing the source's
- * chunks. Sets *bytes to the amount that was copied. The inode is not saved.
- */
+/* Copies up to *bytes from the source into `inode` by sharing the source's
+ * chunks. Sets *bytes to the amount that was copied. The inode is not saved. */
 static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 			  const struct inode *source, struct inode *inode,
 			  uint64_t *bytes)
@@ -478,10 +462,8 @@ static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 	return RFS_ERR_OK;
 }
 
-/*
- * Does the copy. `kv` is the present or past state that has the source file, or
- * NULL if that past state no longer exists.
- */
+/* Does the copy. `kv` is the present or past state that has the source file, or
+ * NULL if that past state no longer exists. */
 static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 {
 	const struct command *command = a->command;
@@ -516,11 +498,9 @@ static enum rfs_err copy_from(struct apply *a, struct past *past, struct kv *kv)
 	return RFS_ERR_OK;
 }
 
-/*
- * The source of the copy may be in a past state, such as a snapshot. If that
+/* The source of the copy may be in a past state, such as a snapshot. If that
  * state no longer exists, the result is NOENT. Nodes of releases without past
- * states return the same error.
- */
+ * states return the same error. */
 enum rfs_err content_copy(struct apply *a)
 {
 	struct past past;

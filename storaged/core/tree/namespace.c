@@ -175,10 +175,8 @@ static enum rfs_err create_found(struct apply *a,
 	return RFS_ERR_OK;
 }
 
-/*
- * Loads the command's directory into *parent, and looks up the command's name
- * in it. place->ino is 0 if there is no such name.
- */
+/* Loads the command's directory into *parent, and looks up the command's name
+ * in it. place->ino is 0 if there is no such name. */
 static enum rfs_err find_place(struct apply *a, struct inode *parent,
 			       struct dirent_place *place)
 {
@@ -223,8 +221,7 @@ enum rfs_err namespace_make(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * The new file has no name, as with O_TMPFILE, and lives as long as it is open.
+/* The new file has no name, as with O_TMPFILE, and lives as long as it is open.
  */
 enum rfs_err namespace_make_unnamed(struct apply *a)
 {
@@ -251,8 +248,7 @@ enum rfs_err namespace_make_unnamed(struct apply *a)
 
 /* ---- put ------------------------------------------------------------- */
 
-/*
- * COMMAND_PUT on an existing name: the inode stays, and gets the new content.
+/* COMMAND_PUT on an existing name: the inode stays, and gets the new content.
  */
 static enum rfs_err put_found(struct apply *a, const struct dirent_place *place)
 {
@@ -371,10 +367,8 @@ enum rfs_err namespace_link(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Loads the command's directory, the entry of its name, and that entry's inode.
- * Checks that the user may remove the name.
- */
+/* Loads the command's directory, the entry of its name, and that entry's inode.
+ * Checks that the user may remove the name. */
 static enum rfs_err find_named(struct apply *a, struct inode *parent,
 			       struct dirent_place *place, struct inode *inode)
 {

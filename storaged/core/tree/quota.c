@@ -8,16 +8,12 @@
 #include "storaged/core/record/overdraft.h"
 #include "storaged/core/record/shown.h"
 
-/*
- * The most extents that one log entry examines to find the overwritten part of
- * a write.
- */
+/* The most extents that one log entry examines to find the overwritten part of
+ * a write. */
 #define COVERED_MAX 8192u
 
-/*
- * The progress of adding one directory's existing files to a quota: the quota's
- * number, and the readdir cookie of the last counted name.
- */
+/* The progress of adding one directory's existing files to a quota: the quota's
+ * number, and the readdir cookie of the last counted name. */
 struct walk {
 	uint64_t quota;
 	uint64_t cookie;
@@ -72,10 +68,8 @@ static void add_uncounted(struct kv *kv, uint64_t quota, int64_t change)
 	quota_usage_save(kv, &ledger);
 }
 
-/*
- * Schedules the files in this directory to be added to its quota's usage by
- * later log entries.
- */
+/* Schedules the files in this directory to be added to its quota's usage by
+ * later log entries. */
 static void count_later(struct apply *a, const struct inode *dir)
 {
 	struct walk walk;
@@ -220,10 +214,8 @@ static void end_quota(struct apply *a, const struct quota_usage *ledger)
 	a->meta.quota_count--;
 }
 
-/*
- * Returns true if the quota has no limit left after this command. `old` is the
- * quota before the command, or NULL if there was none.
- */
+/* Returns true if the quota has no limit left after this command. `old` is the
+ * quota before the command, or NULL if there was none. */
 static bool clears(const struct command *command, const struct quota_usage *old)
 {
 	const struct command_limits limits = command_limits(command);
@@ -270,10 +262,8 @@ static enum rfs_err set_user(struct apply *a)
 	return RFS_ERR_OK;
 }
 
-/*
- * Makes the directory count for this quota. Later log entries do the same for
- * everything below it.
- */
+/* Makes the directory count for this quota. Later log entries do the same for
+ * everything below it. */
 static void assign(struct apply *a, struct inode *dir, uint64_t quota)
 {
 	dir->quota = quota;
@@ -313,10 +303,8 @@ static enum rfs_err set_dir(struct apply *a)
 	if (clears(a->command, err ? NULL : &ledger))
 		return err ? RFS_ERR_NODATA : clear_dir(a, &dir, &ledger);
 	if (!err) {
-		/*
-		 * Erase the record before changing it. Snapshots keep a quota's
-		 * old limits only when its record is erased (undo.h).
-		 */
+		/* Erase the record before changing it. Snapshots keep a quota's
+		 * old limits only when its record is erased (undo.h). */
 		quota_usage_erase(a->kv, &ledger);
 		set_limits(a, &ledger);
 		return RFS_ERR_OK;
@@ -350,12 +338,10 @@ static enum rfs_err room_for(struct apply *a, uint64_t quota, uint64_t uid,
 				      bytes);
 }
 
-/*
- * Returns OK if the quota has room, or may have room after a wait. A mount with
+/* Returns OK if the quota has room, or may have room after a wait. A mount with
  * a directory delegation may have freed room that the log does not show yet. So
  * the command first waits for all delegations that have reserved room here;
- * *awaited then gets the quota's number.
- */
+ * *awaited then gets the quota's number. */
 static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 				 uint64_t number, uint64_t files,
 				 uint64_t bytes, uint64_t *awaited)
@@ -370,8 +356,7 @@ static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 				     a->ts_ns);
 }
 
-/*
- * Checks that the files and bytes fit into the directory quota and the user's
+/* Checks that the files and bytes fit into the directory quota and the user's
  * quota. Returns OK, DQUOT, or HELD if the command must wait for room.
  *
  * The state machine itself decides when that wait has lasted too long, by the
@@ -393,10 +378,8 @@ static enum rfs_err ask_strictly(struct apply *a, uint64_t quota, uint64_t uid,
 	return err ? err : apply_wait(a, MACHINE_WAIT_ROOM);
 }
 
-/*
- * Checks that the files and bytes fit into both quotas. A change that a mount
- * has already reported as done to a program may exceed them (overdraft.h).
- */
+/* Checks that the files and bytes fit into both quotas. A change that a mount
+ * has already reported as done to a program may exceed them (overdraft.h). */
 static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
 			uint64_t files, uint64_t bytes)
 {
@@ -511,12 +494,10 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 		return RFS_ERR_OK;
 	const uint64_t bytes = quota_usage_bytes(&a->meta, inode);
 
-	/*
-	 * Check the new owner's quota. A change may exceed a quota only if a
+	/* Check the new owner's quota. A change may exceed a quota only if a
 	 * mount has already reported it as done. For a change of owner, that
 	 * happens only under a directory delegation (a->hold). In a WRITE_SET
-	 * without a delegation, only the data was reported as done.
-	 */
+	 * without a delegation, only the data was reported as done. */
 	return a->hold != 0 ? ask(a, 0, command->uid, 1, bytes)
 			    : ask_strictly(a, 0, command->uid, 1, bytes);
 }
@@ -537,8 +518,7 @@ static bool is_far_beyond(struct kv *kv, uint64_t quota)
 	       exceeds_by(ledger.files, ledger.files_max, OVERDRAFT_FILES_MAX);
 }
 
-/*
- * Returns true if a subtree, or a file with several hard links, may be moved or
+/* Returns true if a subtree, or a file with several hard links, may be moved or
  * linked into another quota. Normally that is forbidden. The exception is a
  * change that a mount has made under a directory delegation, and sends after
  * the cluster has broken that delegation.
@@ -600,13 +580,11 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 	     (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1)) &&
 	    !may_cross(a, inode, parent))
 		return RFS_ERR_XDEV;
-	/*
-	 * The target quota may be over its limit, because it had to accept
+	/* The target quota may be over its limit, because it had to accept
 	 * writes that a mount had already reported as done. Refuse to move a
 	 * regular file into such a quota. Even an empty file may have unsent
 	 * data in a mount, which the quota would have to accept too. A user
-	 * could otherwise bring in data without end.
-	 */
+	 * could otherwise bring in data without end. */
 	if (inode_is(inode, INODE_TYPE_REGULAR) && !a->overdraft.is_allowed &&
 	    overdraft_is_open(a->kv, parent->quota))
 		return RFS_ERR_DQUOT;
@@ -634,11 +612,9 @@ void quota_move(struct apply *a, struct inode *inode,
 	if (quota == quota_usage_number(a->kv, inode))
 		return;
 	inode->quota = quota;
-	/*
-	 * Recount the subtree for its new quota. A subtree can also move to a
+	/* Recount the subtree for its new quota. A subtree can also move to a
 	 * place without a quota (quota is 0). That happens only in a change
-	 * that a mount sends after its delegation was broken.
-	 */
+	 * that a mount sends after its delegation was broken. */
 	if ((quota || a->overdraft.is_allowed) && has_names(inode))
 		count_later(a, inode);
 }

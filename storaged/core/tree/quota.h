@@ -1,5 +1,4 @@
-/*
- * Quotas: how many bytes and files a directory may hold with all below it, or a
+/* Quotas: how many bytes and files a directory may hold with all below it, or a
  * user may own in the whole tree.
  *
  * A directory quota counts the inodes that carry its number; new inodes take
@@ -23,12 +22,10 @@
 #include "storaged/core/apply.h"
 #include "storaged/core/record/deferred.h"
 
-/*
- * Existing files are added to a new quota in the background. These limit that
+/* Existing files are added to a new quota in the background. These limit that
  * work for one log entry: BUSY for an entry with a command, IDLE for one
  * without. NAMES is for directory quotas, FILES for users' quotas, where
- * counting is cheaper, and RECOUNT for quota_recount().
- */
+ * counting is cheaper, and RECOUNT for quota_recount(). */
 #define QUOTA_NAMES_BUSY   16u
 #define QUOTA_NAMES_IDLE   256u
 #define QUOTA_FILES_BUSY   64u
@@ -36,11 +33,9 @@
 #define QUOTA_RECOUNT_BUSY 32u
 #define QUOTA_RECOUNT_IDLE 1024u
 
-/*
- * Applies COMMAND_SET_QUOTA. Returns NOENT or NOTDIR for a bad directory,
+/* Applies COMMAND_SET_QUOTA. Returns NOENT or NOTDIR for a bad directory,
  * NODATA if there is no quota to clear, and INVALID for a quota of the user
- * root.
- */
+ * root. */
 enum rfs_err quota_set(struct apply *a);
 
 /* Call these before a command changes anything, to check that its quotas have
@@ -52,10 +47,8 @@ enum rfs_err quota_may_make(struct apply *a, const struct inode *parent);
 enum rfs_err quota_may_replace(struct apply *a, const struct inode *inode);
 enum rfs_err quota_may_write(struct apply *a, const struct inode *inode,
 			     uint64_t offset);
-/*
- * Checks the quotas for a command that puts data_bytes of data into [offset,
- * offset + length). The rest of that range becomes holes.
- */
+/* Checks the quotas for a command that puts data_bytes of data into [offset,
+ * offset + length). The rest of that range becomes holes. */
 enum rfs_err quota_may_add(struct apply *a, const struct inode *inode,
 			   uint64_t offset, uint64_t length,
 			   uint64_t data_bytes);
@@ -77,21 +70,17 @@ void quota_move(struct apply *a, struct inode *inode,
  * directory's own quota. */
 void quota_end(struct apply *a, uint64_t ino);
 
-/*
- * These continue to add existing files to a new quota, for a directory
+/* These continue to add existing files to a new quota, for a directory
  * (DEFERRED_DIR) or a user (DEFERRED_USER). They count at most `limit` more
- * names or inodes.
- */
+ * names or inodes. */
 void quota_count_dir(struct apply *a, uint64_t ino, struct bytes value,
 		     uint32_t limit);
 void quota_count_user(struct apply *a, uint64_t uid, uint32_t limit);
 
-/*
- * Once meta.bounded is set, quotas also count extended attributes and symlink
+/* Once meta.bounded is set, quotas also count extended attributes and symlink
  * targets (bounds.h). These functions recount the existing inodes by that rule.
  * quota_recount() takes at most `limit` inodes, in the order of their numbers.
- * The new rule applies to an inode once the recount has passed it.
- */
+ * The new rule applies to an inode once the recount has passed it. */
 void quota_begin_recount(struct apply *a);
 void quota_recount(struct apply *a, uint32_t limit);
 

@@ -4,11 +4,9 @@
 
 #include "storaged/core/apply.h"
 
-/*
- * A path of PATH_MAX (4096) bytes has at most this many levels. A rename must
+/* A path of PATH_MAX (4096) bytes has at most this many levels. A rename must
  * check that a moved directory is not an ancestor of its new parent. This limit
- * bounds the cost of that search for one log entry.
- */
+ * bounds the cost of that search for one log entry. */
 #define RENAME_LEVELS_MAX 2048u
 
 /* Applies COMMAND_RENAME. If both names lead to the same inode, it returns OK

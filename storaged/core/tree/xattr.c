@@ -60,11 +60,9 @@ enum rfs_err xattr_take(struct apply *a, struct inode *inode, struct bytes name)
 	return RFS_ERR_OK;
 }
 
-/*
- * Loads the inode, and checks that the user may change this attribute. Returns
+/* Loads the inode, and checks that the user may change this attribute. Returns
  * NOTSUP if the attribute is an ACL or file capability that is in force,
- * because only privileges_set() may change those.
- */
+ * because only privileges_set() may change those. */
 static enum rfs_err load(struct apply *a, struct inode *inode)
 {
 	const struct command *command = a->command;

@@ -1,7 +1,5 @@
-/*
- * Estimates how fast disk usage grows. It keeps hourly samples, and compares
- * the present usage with that of a day ago and a week ago.
- */
+/* Estimates how fast disk usage grows. It keeps hourly samples, and compares
+ * the present usage with that of a day ago and a week ago. */
 #include "storaged/core/usage/growth.h"
 
 #include "common/units.h"

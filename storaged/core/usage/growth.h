@@ -1,5 +1,4 @@
-/*
- * Estimates how fast the use of a disk grows, from hourly samples of the last
+/* Estimates how fast the use of a disk grows, from hourly samples of the last
  * week.
  *
  * The estimate is the higher of two mean rates: over the last day and over the
@@ -45,11 +44,9 @@ struct growth_rate growth_rate(const struct growth *growth,
 			       const struct growth_sample *now,
 			       enum growth_kind kind);
 
-/*
- * Encode and decode the samples. The format is a version (u32), then three u64
+/* Encode and decode the samples. The format is a version (u32), then three u64
  * for each sample, all little-endian. Data with another version is read as
- * having no samples.
- */
+ * having no samples. */
 void growth_write(const struct growth *growth, struct writer *writer);
 void growth_read(struct growth *growth, struct reader *reader);
 

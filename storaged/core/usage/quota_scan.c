@@ -1,7 +1,5 @@
-/*
- * Reads all quotas, and ranks them by how full they are in bytes or in files,
- * whichever is fuller.
- */
+/* Reads all quotas, and ranks them by how full they are in bytes or in files,
+ * whichever is fuller. */
 #include "storaged/core/usage/quota_scan.h"
 
 #include <string.h>
@@ -28,11 +26,9 @@ static bool has_driver_dir(struct kv *kv, uint64_t dir, const char *name)
 	       inode_is(&found, INODE_TYPE_DIR);
 }
 
-/*
- * Adds the volumes in `root` to volume_count, unless they are counted already.
+/* Adds the volumes in `root` to volume_count, unless they are counted already.
  * Returns false if `root` is not a directory in which a volume driver (CSI or
- * Docker) keeps its volumes, or if scan->roots is full.
- */
+ * Docker) keeps its volumes, or if scan->roots is full. */
 static bool take_root(struct quota_scan *scan, struct kv *kv,
 		      const struct inode *root)
 {

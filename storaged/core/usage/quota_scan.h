@@ -1,5 +1,4 @@
-/*
- * Counts quotas and container volumes, and finds the fullest of each kind.
+/* Counts quotas and container volumes, and finds the fullest of each kind.
  *
  * A scan goes in steps of bounded cost, each in a transaction of its own. It
  * recognises volumes by the directory layout in SERVICES.md. A volume without a
@@ -36,10 +35,8 @@ struct quota_scan {
 	enum quota_usage_kind next_kind;
 	uint64_t next_number;
 	uint32_t root_count;
-	/*
-	 * The parent directories of volumes that the scan has met. Their
-	 * volumes are already in volume_count.
-	 */
+	/* The parent directories of volumes that the scan has met. Their
+	 * volumes are already in volume_count. */
 	uint64_t roots[QUOTA_SCAN_ROOTS];
 };
 

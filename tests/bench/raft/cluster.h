@@ -1,5 +1,4 @@
-/*
- * Runs real raftfs-raftd processes on loopback. Their supervisor and timesyncd
+/* Runs real raftfs-raftd processes on loopback. Their supervisor and timesyncd
  * are simulated, and a "player" (player.h) stands in for storaged.
  *
  * The simulated time synchronization is perfect, because all nodes share one
@@ -31,10 +30,8 @@ struct cluster_node {
 	pid_t player;
 	int raftd_channel;
 	int player_channel;
-	/*
-	 * This process's mapping of raftd's shared status page; NULL before
-	 * raftd's first start.
-	 */
+	/* This process's mapping of raftd's shared status page; NULL before
+	 * raftd's first start. */
 	void *cons;
 	int clock_fd;
 	void *clock;
@@ -71,18 +68,14 @@ cluster_control(const struct cluster *cluster, uint32_t i,
 		DistributedFs__ControlKind kind, uint32_t node);
 DistributedFs__ControlReply *cluster_status(const struct cluster *cluster,
 					    uint32_t i);
-/*
- * Discards the state machine of node i: kills its stand-in for storaged (the
- * player), and starts an empty one.
- */
+/* Discards the state machine of node i: kills its stand-in for storaged (the
+ * player), and starts an empty one. */
 void cluster_wipe_player(struct cluster *cluster, uint32_t i);
 /* The two steps of cluster_wipe_player(). */
 void cluster_kill_player(struct cluster *cluster, uint32_t i);
 void cluster_start_player(struct cluster *cluster, uint32_t i);
-/*
- * Makes a new socket pair, and hands its ends to the raftd of node i and to its
- * stand-in for storaged.
- */
+/* Makes a new socket pair, and hands its ends to the raftd of node i and to its
+ * stand-in for storaged. */
 void cluster_link(struct cluster *cluster, uint32_t i);
 
 bool cluster_sample(const struct cluster *cluster, uint32_t i,

@@ -1,5 +1,4 @@
-/*
- * Generates load from many clients, each with its own connection and one
+/* Generates load from many clients, each with its own connection and one
  * request at a time. It speaks one of two protocols: that of our stand-in for
  * storaged (player.h), or etcd's HTTP/JSON gateway.
  *
@@ -73,8 +72,7 @@ struct driver_hits driver_fire(struct driver_volley *volley, uint64_t seed,
 /* Frees a volley that was not fired. */
 void driver_unload(struct driver_volley *volley);
 
-/*
- * Asks the stand-in for storaged (player.h) at `port` for its applied log index
+/* Asks the stand-in for storaged (player.h) at `port` for its applied log index
  * and the checksum of its key-value map. Returns false if there is no answer.
  */
 bool driver_digest(uint16_t port, uint64_t *applied, uint64_t *sum);

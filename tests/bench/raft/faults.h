@@ -25,10 +25,8 @@ void faults_run_pauses(struct cluster *cluster, unsigned int rounds);
 void faults_run_limbo(struct cluster *cluster, const char *prefix,
 		      unsigned int rounds);
 
-/*
- * Measures a cluster without clients. Prints the figures idle.cpu_percent,
- * idle.leader_cpu_percent and idle.fsyncs_s.
- */
+/* Measures a cluster without clients. Prints the figures idle.cpu_percent,
+ * idle.leader_cpu_percent and idle.fsyncs_s. */
 void faults_run_idle(struct cluster *cluster);
 
 #endif

@@ -11,18 +11,14 @@ struct floors {
 	int64_t sync_ns;
 };
 
-/*
- * Measures the time of a TCP echo and of a durable write, for about `seconds`
+/* Measures the time of a TCP echo and of a durable write, for about `seconds`
  * each, which must be at most 1. It uses the disk of `dir`, and `port`, which
- * must be free.
- */
+ * must be free. */
 void floors_measure(const char *dir, uint16_t port, double seconds,
 		    struct floors *floors);
 
-/*
- * Lowers each time in *floors to that in *other, if that is less. A disk's
- * speed varies, so a benchmark measures several times and keeps the best.
- */
+/* Lowers each time in *floors to that in *other, if that is less. A disk's
+ * speed varies, so a benchmark measures several times and keeps the best. */
 void floors_lower(struct floors *floors, const struct floors *other);
 
 /* Prints floor.echo_us and floor.sync_us. */

@@ -12,11 +12,9 @@
 void loads_run(const char *prefix, const struct driver_protocol *protocol,
 	       uint16_t port, const pid_t *pids, unsigned int pid_count);
 
-/*
- * Calls loads_run() for the raftfs cluster. It also prints how many extra
+/* Calls loads_run() for the raftfs cluster. It also prints how many extra
  * messages and syncs a read under a leader lease costs, as the raftds count
- * them.
- */
+ * them. */
 void loads_run_ours(const struct cluster *cluster, uint32_t leader);
 
 /* Prints the mean CPU use of these idle processes, in percent of a core. */

@@ -14,21 +14,17 @@
 
 #define PLAYER_PUT 'P'
 #define PLAYER_GET 'G'
-/*
- * Asks for a checksum of the key-value map. The answer has the checksum in its
- * field `term`, and the applied log index in `index`.
- */
+/* Asks for a checksum of the key-value map. The answer has the checksum in its
+ * field `term`, and the applied log index in `index`. */
 #define PLAYER_DIGEST 'D'
 
 #define PLAYER_KEYS	   16384
 #define PLAYER_VALUE_BYTES 256
 
-/*
- * Runs the stand-in for storaged, with clients on `port`, and exits when
+/* Runs the stand-in for storaged, with clients on `port`, and exits when
  * channel_fd is closed. Over channel_fd it receives its socket to raftd and the
  * shared pages (HANDOUT_LINK, _CONS_READER and _CLOCK_READER). Checkpoints go
- * into `dir`.
- */
+ * into `dir`. */
 void player_run(const char *name, const char *dir, uint16_t port,
 		int channel_fd) __attribute__((noreturn));
 

@@ -18,10 +18,8 @@
  */
 void storm_run(const struct cluster *cluster, unsigned int seconds);
 
-/*
- * Runs the client of storm_run() against another system, such as etcd. Prints
- * only storm.writes_s and storm.slowest_ms.
- */
+/* Runs the client of storm_run() against another system, such as etcd. Prints
+ * only storm.writes_s and storm.slowest_ms. */
 void storm_write(const char *prefix, const struct driver_protocol *protocol,
 		 uint16_t port, unsigned int seconds);
 

@@ -1,8 +1,6 @@
-/*
- * The events of the mount's write cache that the simulator counts, as rows for
+/* The events of the mount's write cache that the simulator counts, as rows for
  * tests/sim/coverage.h. Runs of the scenario `cache` must reach each event from
- * the first row to CACHE_KILLED. Runs of mixed scenarios need not reach any.
- */
+ * the first row to CACHE_KILLED. Runs of mixed scenarios need not reach any. */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_COUNTERS_H
 #define RAFTFS_TESTS_SIM_CLIENT_CACHE_COUNTERS_H
 

@@ -31,10 +31,8 @@ struct cache_write {
 	uint32_t mount, file;
 	bool is_append;
 	uint32_t cell;
-	/*
-	 * The session in which the writing program holds a file lock; 0 if it
-	 * holds none.
-	 */
+	/* The session in which the writing program holds a file lock; 0 if it
+	 * holds none. */
 	uint64_t lock_session;
 	/* The latest log index that the mount knew when it accepted the write
 	 * (client/mount/core/resend.h). */
@@ -42,24 +40,18 @@ struct cache_write {
 
 	struct cache_write *prev, *next;
 	uint32_t number;
-	/*
-	 * The last index of the cluster's log when the mount accepted the
-	 * write.
-	 */
+	/* The last index of the cluster's log when the mount accepted the
+	 * write. */
 	uint64_t accepted_index;
 	/* log index of the write's command; 0 until it is committed */
 	uint64_t committed_index;
-	/*
-	 * If another client changes the file before the mount opens a new
+	/* If another client changes the file before the mount opens a new
 	 * session, this write must not be committed any more. This is that new
 	 * session; the ban also holds for all later sessions. 0 if there is no
-	 * ban.
-	 */
+	 * ban. */
 	uint64_t barred_session;
-	/*
-	 * True if an attempt to send the write has ended with an unknown
-	 * outcome, for a reason that the rules allow.
-	 */
+	/* True if an attempt to send the write has ended with an unknown
+	 * outcome, for a reason that the rules allow. */
 	bool is_unknown;
 	bool is_refused; /* a node's disk has refused the write's data */
 	bool may_be_overtaken;
@@ -81,25 +73,19 @@ struct cache_history {
 void cache_history_applied(struct cache_history *history,
 			   const struct machine_result *result);
 
-/*
- * Records that a mount has accepted *write from a program into its cache.
- * *write must stay valid until the end of the run.
- */
+/* Records that a mount has accepted *write from a program into its cache.
+ * *write must stay valid until the end of the run. */
 void cache_history_accepted(struct cache_history *history,
 			    struct cache_write *write);
 
-/*
- * Lets the checker inspect the library call that carries this write. Call it
+/* Lets the checker inspect the library call that carries this write. Call it
  * whenever the mount sends the write's command, or a probe that asks whether
- * the command took effect. Call it again when the call is DONE.
- */
+ * the command took effect. Call it again when the call is DONE. */
 void cache_history_watch(struct cache_history *history,
 			 struct cache_write *write, const struct call *call);
 
-/*
- * Call it when the mount's session `ended` is over, and the mount has read the
- * file's version to see whether another client has changed it.
- */
+/* Call it when the mount's session `ended` is over, and the mount has read the
+ * file's version to see whether another client has changed it. */
 void cache_history_compared(struct cache_history *history, uint32_t mount,
 			    uint32_t file, uint64_t ended);
 
@@ -108,12 +94,10 @@ void cache_history_compared(struct cache_history *history, uint32_t mount,
 void cache_history_opened(struct cache_history *history, uint32_t mount,
 			  uint64_t ended, uint64_t session);
 
-/*
- * Records that the write has left the mount's cache. If `err` is not OK, the
+/* Records that the write has left the mount's cache. If `err` is not OK, the
  * mount reports the write as lost. A mount that delays its changes (option -o
  * commit) fails all further calls after some kinds of loss. stops_mount says
- * whether this loss is of such a kind.
- */
+ * whether this loss is of such a kind. */
 void cache_history_ended(struct cache_history *history,
 			 struct cache_write *write, enum rfs_err err,
 			 bool stops_mount);

@@ -22,15 +22,11 @@
 
 struct cache_group {
 	struct cache_truth truth;
-	/*
-	 * True if the simulator pauses mounts, and their threads that listen
-	 * for recalls, at critical points.
-	 */
+	/* True if the simulator pauses mounts, and their threads that listen
+	 * for recalls, at critical points. */
 	bool stalls;
-	/*
-	 * The latest timestamp of any file. It stands in for the cluster's
-	 * clock.
-	 */
+	/* The latest timestamp of any file. It stands in for the cluster's
+	 * clock. */
 	int64_t file_ns;
 };
 
@@ -46,10 +42,8 @@ struct cache_file {
 	uint64_t write_count, sent_count, committed_count;
 	struct cache_waiter *waiters;
 
-	/*
-	 * the mount's last session that took the delegation (exclusive right)
-	 * for this file
-	 */
+	/* the mount's last session that took the delegation (exclusive right)
+	 * for this file */
 	uint64_t session;
 	/* The file's version and ctime after the mount's last write or its last
 	 * taking of the delegation. */
@@ -72,10 +66,8 @@ struct cache_mount {
 	struct cache_file files[CACHE_FILES];
 	struct file_deleg deleg;
 
-	/*
-	 * The simulated program's running call: its file, and the callback for
-	 * its end.
-	 */
+	/* The simulated program's running call: its file, and the callback for
+	 * its end. */
 	struct cache_file *file;
 	void (*done)(void *ctx, enum rfs_err err);
 	void *ctx;
@@ -86,10 +78,8 @@ struct cache_mount {
 	struct rangeset view;
 	struct cache_read read;
 
-	/*
-	 * The fields below simulate the mount's thread that waits for the
-	 * cluster's requests to return a delegation (recalls).
-	 */
+	/* The fields below simulate the mount's thread that waits for the
+	 * cluster's requests to return a delegation (recalls). */
 	bool is_listening;
 	struct recall recall;
 	struct file_deleg_return returning;
@@ -100,26 +90,20 @@ struct cache_mount {
 struct cache_mount *cache_mount_new(struct cache_group *group,
 				    struct library *library, uint32_t stripe);
 void cache_mount_kill(struct cache_mount *mount);
-/*
- * Checks the invariant `stale-overlay`: if the mount would show uncommitted
+/* Checks the invariant `stale-overlay`: if the mount would show uncommitted
  * data of a file, the cluster must still record the mount's delegation for that
- * file.
- */
+ * file. */
 void cache_mount_check(struct cache_mount *mount);
 
-/*
- * Writes `count` cells, which are fixed-size records, into the mount's own
+/* Writes `count` cells, which are fixed-size records, into the mount's own
  * range of the file (its stripe). `first` is the index of the first cell within
- * that range.
- */
+ * that range. */
 void cache_mount_write(struct cache_mount *mount, uint32_t file, uint32_t first,
 		       uint32_t count);
 
-/*
- * cache_mount_read() reads a whole file into mount->read, and
+/* cache_mount_read() reads a whole file into mount->read, and
  * cache_mount_sync() calls fsync on it. Both report their result to the checker
- * in cache_truth.h.
- */
+ * in cache_truth.h. */
 void cache_mount_read(struct cache_mount *mount, uint32_t file,
 		      void (*done)(void *ctx, enum rfs_err err), void *ctx);
 void cache_mount_sync(struct cache_mount *mount, uint32_t file,

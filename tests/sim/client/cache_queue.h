@@ -1,5 +1,4 @@
-/*
- * A simulated mount that keeps its cached writes through outages and crashes.
+/* A simulated mount that keeps its cached writes through outages and crashes.
  * It drives client/mount/core/resend.h and the saved calls of libraftfs, as
  * client/mount/file/write_queue.c and files_fence_overtaken() do. Each write is
  * one log command.
@@ -20,10 +19,8 @@ struct cache_queue;
 struct cache_queue *cache_queue_new(struct cache_history *history,
 				    uint32_t number);
 
-/*
- * Unmounts; call it after history->is_closed is set. Returns false while writes
- * are still waiting, and must then be called again later.
- */
+/* Unmounts; call it after history->is_closed is set. Returns false while writes
+ * are still waiting, and must then be called again later. */
 bool cache_queue_unmount(struct cache_queue *queue);
 
 #endif

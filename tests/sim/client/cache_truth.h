@@ -22,10 +22,8 @@
 #define CACHE_MOUNTS_MAX   16u /* the most mounts in a whole run */
 #define CACHE_STRIPE_CELLS 8u
 #define CACHE_CELLS	   (CACHE_MOUNTS_MAX * CACHE_STRIPE_CELLS)
-/*
- * The size of a cell, the unit in which test files are written. It is chosen so
- * that CACHE_STRIPE_CELLS cells are too large to go inline in a log command.
- */
+/* The size of a cell, the unit in which test files are written. It is chosen so
+ * that CACHE_STRIPE_CELLS cells are too large to go inline in a log command. */
 #define CACHE_CELL_BYTES 160u
 #define CACHE_FILE_BYTES (CACHE_CELLS * CACHE_CELL_BYTES)
 
@@ -33,29 +31,23 @@ struct cache_truth_file {
 	uint64_t ino; /* 0 until the file is made */
 	/* the session that has the file's delegation (exclusive right), or 0 */
 	uint64_t holder;
-	/*
-	 * The session that last had the delegation, if the cluster took it away
-	 * by force; otherwise 0.
-	 */
+	/* The session that last had the delegation, if the cluster took it away
+	 * by force; otherwise 0. */
 	uint64_t loser;
 	uint32_t break_count;
 	struct cache_cell {
 		uint32_t written;
-		/*
-		 * The writes to a cell are numbered in order. This is the
+		/* The writes to a cell are numbered in order. This is the
 		 * highest number that a mount has read back from its own
 		 * uncommitted data. It is reset to 0 when the cluster takes the
-		 * file's delegation away by force.
-		 */
+		 * file's delegation away by force. */
 		uint32_t shown;
 		uint32_t durable;
 	} cells[CACHE_CELLS];
 };
 
-/*
- * The checker's model of the files. It has its own copy of the state machine,
- * which applies each log entry when the first node does.
- */
+/* The checker's model of the files. It has its own copy of the state machine,
+ * which applies each log entry when the first node does. */
 struct cache_truth {
 	struct world *world;
 	struct cache_truth_file files[CACHE_FILES];
@@ -72,19 +64,15 @@ struct cache_truth {
  * and `ctx`. */
 void cache_truth_start(struct cache_truth *truth, struct world *world);
 
-/*
- * Numbers the next write to this cell, and fills `data` with its
- * CACHE_CELL_BYTES of content.
- */
+/* Numbers the next write to this cell, and fills `data` with its
+ * CACHE_CELL_BYTES of content. */
 void cache_truth_write(struct cache_truth_file *file, uint32_t cell,
 		       uint8_t *data);
 
 void cache_truth_synced(struct cache_truth_file *file, uint32_t stripe);
 
-/*
- * One read of a whole file. `stripe` identifies the reading mount, by the range
- * of the file that this mount writes.
- */
+/* One read of a whole file. `stripe` identifies the reading mount, by the range
+ * of the file that this mount writes. */
 struct cache_read {
 	uint32_t stripe;
 	/* the file's expected state when the read began */

@@ -1,7 +1,5 @@
-/*
- * The events that the simulator counts for mounts with directory delegations
- * ("holds"), as rows for tests/sim/coverage.h.
- */
+/* The events that the simulator counts for mounts with directory delegations
+ * ("holds"), as rows for tests/sim/coverage.h. */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_COUNTERS_H
 

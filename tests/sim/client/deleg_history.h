@@ -68,12 +68,10 @@ struct deleg_object {
 	struct deleg_change *changes;
 };
 
-/*
- * Identifies a change that a mount made locally under a directory delegation.
+/* Identifies a change that a mount made locally under a directory delegation.
  * `hold` is the delegation's id, and `index` is the change's position among
  * those that the mount sends for it. Writes that were merged share one
- * position.
- */
+ * position. */
 struct deleg_part {
 	uint64_t hold;
 	uint64_t index;
@@ -85,63 +83,45 @@ struct deleg_change {
 	uint32_t number;
 	enum deleg_kind kind;
 	const char *client;
-	/*
-	 * When the program's call began and ended. These two, `known` and
+	/* When the program's call began and ended. These two, `known` and
 	 * `committed` are values of deleg_history_now(), or UINT64_MAX until
-	 * the event happens.
-	 */
+	 * the event happens. */
 	uint64_t begun, ended;
-	/*
-	 * when the change was first acknowledged to its program, or seen by a
-	 * read
-	 */
+	/* when the change was first acknowledged to its program, or seen by a
+	 * read */
 	uint64_t known;
-	/*
-	 * When the change was first acknowledged by the cluster, or seen by
-	 * another client. From then on it must not be lost.
-	 */
+	/* When the change was first acknowledged by the cluster, or seen by
+	 * another client. From then on it must not be lost. */
 	uint64_t committed;
-	/*
-	 * When the last read began that did not show this change; missed_by is
-	 * that read's client.
-	 */
+	/* When the last read began that did not show this change; missed_by is
+	 * that read's client. */
 	uint64_t missed;
 	const char *missed_by;
 	/* the result of the program's call; UNKNOWN until it has ended */
 	enum rfs_err err;
 	bool was_held;
 	const struct deleg_object *object;
-	/*
-	 * The change's delegation and its position there. Valid only if
-	 * was_held, that is, if the mount made the change locally.
-	 */
+	/* The change's delegation and its position there. Valid only if
+	 * was_held, that is, if the mount made the change locally. */
 	struct deleg_part part;
 	bool is_late;
-	/*
-	 * True if the change's data waits in the write cache of an open file.
-	 * In `part`, only the delegation's id (`hold`) is then set.
-	 */
+	/* True if the change's data waits in the write cache of an open file.
+	 * In `part`, only the delegation's id (`hold`) is then set. */
 	bool is_cached;
-	/*
-	 * For an append: the file offset at which the final read found its
-	 * data.
-	 */
+	/* For an append: the file offset at which the final read found its
+	 * data. */
 	uint64_t offset;
-	/*
-	 * `rival` is a change by another client that was acknowledged while
+	/* `rival` is a change by another client that was acknowledged while
 	 * this change was still unsent; NULL if there is none. known_bytes is
 	 * the size that the file had in the cluster at that time. A cached
-	 * append was still unsent if its offset is at or beyond that size.
-	 */
+	 * append was still unsent if its offset is at or beyond that size. */
 	const struct deleg_change *rival;
 	uint64_t known_bytes;
 	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
 };
 
-/*
- * Records that a mount added the directory `dir` to its delegation `hold`, at
- * the history's time `when`.
- */
+/* Records that a mount added the directory `dir` to its delegation `hold`, at
+ * the history's time `when`. */
 struct deleg_taking {
 	struct deleg_taking *prev, *next;
 	uint64_t hold;
@@ -156,17 +136,13 @@ struct deleg_sync {
 	uint64_t begun;
 };
 
-/*
- * Records that a mount has begun to fail all calls, because the cluster refused
- * changes that it sent after its delegation was broken.
- */
+/* Records that a mount has begun to fail all calls, because the cluster refused
+ * changes that it sent after its delegation was broken. */
 struct deleg_stop {
 	struct deleg_stop *prev, *next;
 	const char *client;
-	/*
-	 * A value of deleg_history_now() from before the cluster ended the
-	 * mount's delegation by force.
-	 */
+	/* A value of deleg_history_now() from before the cluster ended the
+	 * mount's delegation by force. */
 	uint64_t since;
 	uint64_t when;
 	/* The delegation's directories; unused elements are 0. */
@@ -190,11 +166,9 @@ static inline uint64_t deleg_history_now(struct deleg_history *history)
 	return ++history->clock;
 }
 
-/*
- * Records that a program begins a change of `object`, and returns the record.
+/* Records that a program begins a change of `object`, and returns the record.
  * `client` is the client's name. It is compared by address, so always pass the
- * same pointer. The history must have room for another change.
- */
+ * same pointer. The history must have room for another change. */
 struct deleg_change *deleg_history_begin(struct deleg_history *history,
 					 struct deleg_object *object,
 					 enum deleg_kind kind,
@@ -203,64 +177,48 @@ void deleg_history_end(struct deleg_history *history,
 		       struct deleg_object *object, struct deleg_change *change,
 		       enum rfs_err err, bool was_held);
 
-/*
- * Records that the change `first`, and all later changes of the same
- * delegation, are sent after the cluster has broken that delegation.
- */
+/* Records that the change `first`, and all later changes of the same
+ * delegation, are sent after the cluster has broken that delegation. */
 void deleg_history_late(struct deleg_history *history, struct deleg_part first);
 
-/*
- * Records that the cluster has confirmed all changes of a delegation that come
- * before the change `next`.
- */
+/* Records that the cluster has confirmed all changes of a delegation that come
+ * before the change `next`. */
 void deleg_history_arrived(struct deleg_history *history,
 			   struct deleg_part next);
 
 void deleg_history_took(struct deleg_history *history, uint64_t hold,
 			uint64_t dir);
 
-/*
- * Returns true if `change` touches a directory that was added to the delegation
- * `hold` before the change began.
- */
+/* Returns true if `change` touches a directory that was added to the delegation
+ * `hold` before the change began. */
 bool deleg_history_meets(const struct deleg_history *history, uint64_t hold,
 			 const struct deleg_change *change);
 
-/*
- * Records that `rival`, a change of another client, was acknowledged before
+/* Records that `rival`, a change of another client, was acknowledged before
  * some delegated changes had reached the cluster. These are the change `first`,
- * and all later changes of the same delegation.
- */
+ * and all later changes of the same delegation. */
 void deleg_history_overtaken(struct deleg_history *history,
 			     struct deleg_part first,
 			     const struct deleg_change *rival);
 
-/*
- * Records that a mount has begun to fail all calls because its changes were
- * refused. This function sets stop.when.
- */
+/* Records that a mount has begun to fail all calls because its changes were
+ * refused. This function sets stop.when. */
 void deleg_history_stopped(struct deleg_history *history,
 			   struct deleg_stop stop);
 
-/*
- * Describes a read that has just ended, for the deleg_history_saw_*()
- * functions.
- */
+/* Describes a read that has just ended, for the deleg_history_saw_*()
+ * functions. */
 struct deleg_read {
 	struct deleg_object *object;
 	const char *client;
 	uint64_t begun;
-	/*
-	 * This is the read at the end of the run, when no change can take
-	 * effect any more.
-	 */
+	/* This is the read at the end of the run, when no change can take
+	 * effect any more. */
 	bool is_final;
 };
 
-/*
- * Records and checks the result of a lookup of the object's name. `attr` is
- * NULL if the name was not found.
- */
+/* Records and checks the result of a lookup of the object's name. `attr` is
+ * NULL if the name was not found. */
 void deleg_history_saw_name(struct deleg_history *history,
 			    const struct deleg_read *read,
 			    const struct raftfs_attr *attr);
@@ -273,10 +231,8 @@ void deleg_history_saw_data(struct deleg_history *history,
 void deleg_history_synced(struct deleg_history *history, const char *client,
 			  uint64_t begun);
 
-/*
- * Checks the invariants over the whole history. Call it after the final read of
- * every object.
- */
+/* Checks the invariants over the whole history. Call it after the final read of
+ * every object. */
 void deleg_history_check(struct deleg_history *history);
 
 #endif

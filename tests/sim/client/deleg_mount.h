@@ -1,5 +1,4 @@
-/*
- * A simulated mount with -o commit. Such a mount gets a "delegation", the
+/* A simulated mount with -o commit. Such a mount gets a "delegation", the
  * exclusive right to some directories. It changes its own copy of them, and
  * sends the changes later in batches. A batch is "late" if the cluster has
  * already ended its delegation by force.
@@ -59,10 +58,8 @@ struct deleg_op {
 	void (*done)(struct deleg_op *op);
 
 	enum rfs_err err;
-	/*
-	 * The mount answered locally, from its copy of the delegated
-	 * directories.
-	 */
+	/* The mount answered locally, from its copy of the delegated
+	 * directories. */
 	bool was_held;
 	struct deleg_part part;
 	struct raftfs_attr attr;
@@ -71,10 +68,8 @@ struct deleg_op {
 
 	struct deleg_op *prev, *next, *prev_writer, *next_writer;
 	void (*resume)(void *op);
-	/*
-	 * The write goes directly to the cluster, and not through the
-	 * delegation's queue.
-	 */
+	/* The write goes directly to the cluster, and not through the
+	 * delegation's queue. */
 	bool bypasses;
 	uint64_t timer;
 	int64_t deadline_ns;
@@ -82,17 +77,13 @@ struct deleg_op {
 	struct deleg_core_lookup lookup;
 	struct deleg_core_read read;
 	struct deleg_core_acquire acquire;
-	/*
-	 * The operation may have to wait for an earlier change that the mount
+	/* The operation may have to wait for an earlier change that the mount
 	 * has queued under its delegation. This is that change's position in
 	 * the queue. `call` is sent only after that change is committed or has
-	 * failed.
-	 */
+	 * failed. */
 	uint64_t barrier;
-	/*
-	 * The library call that is sent once the queued change at position
-	 * `barrier` has ended. NULL if the operation is an fsync.
-	 */
+	/* The library call that is sent once the queued change at position
+	 * `barrier` has ended. NULL if the operation is an fsync. */
 	struct call *call;
 	void (*answered)(void *op, struct call *call);
 	DistributedFs__FileAttr wanted;
@@ -104,22 +95,17 @@ struct deleg_group {
 	const uint64_t *dirs;
 	/* mounts may keep an append in the write cache of an open file */
 	bool caches;
-	/*
-	 * Mounts make some filler changes, only so that their batches become
-	 * full. The history does not record those changes.
-	 */
+	/* Mounts make some filler changes, only so that their batches become
+	 * full. The history does not record those changes. */
 	/* number of present delegations that have filler changes */
 	uint32_t filled_count;
-	/*
-	 * The time, by deleg_history_now(), at which a delegation with filler
+	/* The time, by deleg_history_now(), at which a delegation with filler
 	 * changes last ended. Filler changes only serve to make batches full.
 	 */
 	uint64_t filled_until;
 	struct deleg_mount *mounts; /* all living mounts */
-	/*
-	 * True if the simulator freezes, suspends or disconnects mounts at
-	 * critical points.
-	 */
+	/* True if the simulator freezes, suspends or disconnects mounts at
+	 * critical points. */
 	bool stalls;
 };
 
@@ -135,58 +121,43 @@ struct deleg_mount {
 	int64_t stalled_until_ns;
 	struct library *library;
 	struct deleg_core core;
-	/*
-	 * Saved copies of the delegated changes that wait to be sent, oldest
-	 * first. They survive a crash of the mount.
-	 */
+	/* Saved copies of the delegated changes that wait to be sent, oldest
+	 * first. They survive a crash of the mount. */
 	struct deleg_copy *copies;
-	/*
-	 * The id of the mount's latest delegation that can "lapse", according
+	/* The id of the mount's latest delegation that can "lapse", according
 	 * to a node's state. To lapse means that the cluster ends the
 	 * delegation by force, but still accepts the mount's unsent changes
-	 * afterwards.
-	 */
+	 * afterwards. */
 	uint64_t lapsing_hold;
-	/*
-	 * The mount's latest delegation that "guards", according to a node's
+	/* The mount's latest delegation that "guards", according to a node's
 	 * state. If the cluster breaks such a delegation, other sessions'
-	 * changes wait for this mount's unsent changes.
-	 */
+	 * changes wait for this mount's unsent changes. */
 	struct deleg_guard guarding;
-	/*
-	 * True if the mount asks for delegations that guard (see `guarding`).
+	/* True if the mount asks for delegations that guard (see `guarding`).
 	 * False imitates a mount that owns its directory alone (option -o
-	 * exclusive), or a mount of an earlier release.
-	 */
+	 * exclusive), or a mount of an earlier release. */
 	bool asks_for_guards;
-	/*
-	 * newest_hold is the id of the mount's latest delegation. Only
+	/* newest_hold is the id of the mount's latest delegation. Only
 	 * delegations whose start time is in the cluster's state count.
-	 * began_file_ns is that start time, in cluster time.
-	 */
+	 * began_file_ns is that start time, in cluster time. */
 	uint64_t newest_hold;
 	int64_t began_file_ns;
 	struct recall recall;
 	struct table heats;
 	struct deleg_op *waiters; /* operations that wait for DELEG_CORE_WAKE */
 	struct deleg_op *writers; /* operations that have a file open */
-	/*
-	 * Raw time at which the last write ended that went directly to the
-	 * cluster, bypassing the delegation.
-	 */
+	/* Raw time at which the last write ended that went directly to the
+	 * cluster, bypassing the delegation. */
 	int64_t bypassed_raw_ns;
 	int64_t slept_ns;
 	struct {
-		/*
-		 * The one append that waits in the write cache; there is none
-		 * if op.record is NULL.
-		 */
+		/* The one append that waits in the write cache; there is none
+		 * if op.record is NULL. */
 		struct deleg_op op;
 		int64_t since_raw_ns;
 		bool is_sent;
 	} cached;
-	/*
-	 * The id of the latest delegation whose cached file data is not checked
+	/* The id of the latest delegation whose cached file data is not checked
 	 * against rule H13.
 	 *
 	 * That rule says that unsent changes never take effect after another
@@ -195,10 +166,8 @@ struct deleg_mount {
 	 * the cluster had ended the delegation by force, or the mount crashed.
 	 */
 	uint64_t released_hold;
-	/*
-	 * The value of deleg_history_now() when the mount last answered a call
-	 * locally, from its copy of the delegated directories.
-	 */
+	/* The value of deleg_history_now() when the mount last answered a call
+	 * locally, from its copy of the delegated directories. */
 	uint64_t answered;
 	bool has_filled;
 	bool is_stopped;
@@ -208,11 +177,9 @@ struct deleg_mount {
 	bool is_polling;
 };
 
-/*
- * Creates a simulated mount. commit_ns is the value of its option -o commit,
+/* Creates a simulated mount. commit_ns is the value of its option -o commit,
  * the time for which it may keep changes before it sends them. With 0, the
- * mount takes no delegation.
- */
+ * mount takes no delegation. */
 struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 				    struct library *library, int64_t commit_ns);
 void deleg_mount_kill(struct deleg_mount *mount);
@@ -221,26 +188,20 @@ void deleg_mount_kill(struct deleg_mount *mount);
  * Returns false if there is no such node. */
 bool deleg_begin_read(struct world *world, uint32_t *node, struct kv *kv);
 
-/*
- * Returns true if a mount has removed this name locally, under a valid
+/* Returns true if a mount has removed this name locally, under a valid
  * delegation, and the cluster's state `kv` still has the name. `kv` is from
- * deleg_begin_read().
- */
+ * deleg_begin_read(). */
 bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 			   uint64_t dir, const char *name);
 
-/*
- * Checks the invariant `hold-left`: if the cluster wants a delegation of this
+/* Checks the invariant `hold-left`: if the cluster wants a delegation of this
  * mount back, the mount is listening for that request or is returning the
- * delegation. `kv` is from deleg_begin_read().
- */
+ * delegation. `kv` is from deleg_begin_read(). */
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv);
 
-/*
- * Call it when `mount` has acknowledged `change` to a program. Other mounts may
+/* Call it when `mount` has acknowledged `change` to a program. Other mounts may
  * still have unsent changes for the same directories. This records in the
- * history that `change` has overtaken those.
- */
+ * history that `change` has overtaken those. */
 void deleg_mount_overtake(const struct deleg_mount *mount,
 			  const struct deleg_change *change);
 
@@ -249,10 +210,8 @@ void deleg_mount_overtake(const struct deleg_mount *mount,
 bool deleg_mount_caches(const struct deleg_mount *mount,
 			const struct deleg_object *object);
 
-/*
- * The next five functions simulate system calls. Each calls op->done() at the
- * end, perhaps before it returns.
- */
+/* The next five functions simulate system calls. Each calls op->done() at the
+ * end, perhaps before it returns. */
 void deleg_mount_change(struct deleg_op *op);
 /* simulates open, write and close */
 void deleg_mount_append(struct deleg_op *op);
@@ -260,11 +219,9 @@ void deleg_mount_lookup(struct deleg_op *op);
 void deleg_mount_read(struct deleg_op *op);
 void deleg_mount_fsync(struct deleg_op *op);
 
-/*
- * Simulates an unmount. No other operation may be under way. op->err is IO if
+/* Simulates an unmount. No other operation may be under way. op->err is IO if
  * the mount has lost changes. The mount's simulated process ends after
- * op->done().
- */
+ * op->done(). */
 void deleg_mount_unmount(struct deleg_op *op);
 
 #endif

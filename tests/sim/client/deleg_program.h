@@ -1,8 +1,6 @@
-/*
- * A simulated program on a simulated mount. It creates files and directories,
+/* A simulated program on a simulated mount. It creates files and directories,
  * reads and changes those of other programs, and calls fsync. It records all
- * that in the history (deleg_history.h).
- */
+ * that in the history (deleg_history.h). */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_PROGRAM_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_PROGRAM_H
 
@@ -24,10 +22,8 @@ struct deleg_program {
 	double stray_chance; /* chance of using another directory */
 	double sync_chance;
 	int64_t think_ns;
-	/*
-	 * Called when a crash of the mount would be a good test; the callee may
-	 * kill the mount soon.
-	 */
+	/* Called when a crash of the mount would be a good test; the callee may
+	 * kill the mount soon. */
 	void (*crash_soon)(void *ctx);
 	void *crash_ctx;
 	/* Set it to end the program after a last fsync that succeeds. */
@@ -43,17 +39,13 @@ struct deleg_program {
 
 void deleg_program_start(struct deleg_program *program);
 
-/*
- * An alternative to deleg_program_start(), for the end of a run. The program
+/* An alternative to deleg_program_start(), for the end of a run. The program
  * reads every file and directory of the history once, to learn which changes
- * took effect, and then stops.
- */
+ * took effect, and then stops. */
 void deleg_program_audit(struct deleg_program *program);
 
-/*
- * Makes a program that has stopped unmount its mount. program->stopped is set
- * again when the unmount has ended.
- */
+/* Makes a program that has stopped unmount its mount. program->stopped is set
+ * again when the unmount has ended. */
 void deleg_program_unmount(struct deleg_program *program);
 
 #endif

@@ -15,19 +15,15 @@
 #include "tests/sim/client/deleg_history.h"
 #include "tests/sim/client/deleg_mount.h"
 
-/*
- * Only the first DELEG_QUOTA_DIRS test directories may get a quota of their
- * own.
- */
+/* Only the first DELEG_QUOTA_DIRS test directories may get a quota of their
+ * own. */
 #define DELEG_QUOTA_DIRS 3u
 
 /* The caller sets the first group of fields and zeroes the rest. */
 struct deleg_quotas {
 	struct deleg_history *history;
-	/*
-	 * The mount that sets the quotas. It changes them only while faults are
-	 * injected (its group's `stalls` is true).
-	 */
+	/* The mount that sets the quotas. It changes them only while faults are
+	 * injected (its group's `stalls` is true). */
 	struct deleg_mount *admin;
 	const uint64_t *dirs;
 
@@ -41,16 +37,12 @@ struct deleg_quotas {
 
 void deleg_quotas_start(struct deleg_quotas *quotas);
 
-/*
- * Checks that usage and reservations are within each quota (invariant
- * `quota-exceeded`). `kv` must be a state that has every committed entry.
- */
+/* Checks that usage and reservations are within each quota (invariant
+ * `quota-exceeded`). `kv` must be a state that has every committed entry. */
 void deleg_quotas_inspect(struct deleg_quotas *quotas, struct kv *kv);
 
-/*
- * Checks that the quota is really full (invariant `false-quota`). Call it right
- * after `change` was refused with DQUOT.
- */
+/* Checks that the quota is really full (invariant `false-quota`). Call it right
+ * after `change` was refused with DQUOT. */
 void deleg_quotas_refused(const struct deleg_quotas *quotas,
 			  const struct deleg_object *object,
 			  const struct deleg_change *change);

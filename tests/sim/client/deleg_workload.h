@@ -1,5 +1,4 @@
-/*
- * The workload of the scenario `delegations`: mounts with -o commit and plain
+/* The workload of the scenario `delegations`: mounts with -o commit and plain
  * clients change and read the same few directories. Mounts are also killed and
  * unmounted, and new ones take their place.
  *

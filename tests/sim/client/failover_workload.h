@@ -1,5 +1,4 @@
-/*
- * A mount on a node keeps changing or reading the root directory. It must move
+/* A mount on a node keeps changing or reading the root directory. It must move
  * to another node when its own is gone, is silent, or keeps requests waiting
  * ("is sick", F42). After the random faults, only the mount's own node fails,
  * in each of these ways in turn. The invariants:

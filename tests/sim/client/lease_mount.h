@@ -1,5 +1,4 @@
-/*
- * A simulated mount with -o lease, on a node or on another host. A lease is the
+/* A simulated mount with -o lease, on a node or on another host. A lease is the
  * right to cache inodes until the cluster recalls it. This drives
  * client/mount/core/lessee.h and lent_names.h as client/mount/lease does. Where
  * the real mount blocks a thread, these functions take a callback.
@@ -23,24 +22,18 @@
 
 struct lease_group {
 	struct lease_truth truth;
-	/*
-	 * The list of all mounts. It includes dead mounts, because their
-	 * kernels keep what they have cached.
-	 */
+	/* The list of all mounts. It includes dead mounts, because their
+	 * kernels keep what they have cached. */
 	struct lease_mount *mounts;
-	/*
-	 * A simulated process that no fault strikes. It runs the timers of the
-	 * simulated kernels.
-	 */
+	/* A simulated process that no fault strikes. It runs the timers of the
+	 * simulated kernels. */
 	struct port *port;
 	bool stalls; /* mounts pause at critical moments */
 	bool holds;  /* mounts also take directory delegations */
 };
 
-/*
- * An answer of the cluster that a remote mount has cached. `index` is the
- * answer's log index, or 0 if nothing is cached.
- */
+/* An answer of the cluster that a remote mount has cached. `index` is the
+ * answer's log index, or 0 if nothing is cached. */
 struct lease_known {
 	struct lease_attr attr; /* for a name, only attr.ino is used */
 	uint64_t index;
@@ -65,10 +58,8 @@ struct lease_mount {
 	struct table entries;
 	struct lease_known known_names[LEASE_PLACES];
 	uint64_t open_ino; /* inode of the file that is open, or 0 */
-	/*
-	 * The simulator's true time until which the programs on this mount make
-	 * no calls.
-	 */
+	/* The simulator's true time until which the programs on this mount make
+	 * no calls. */
 	int64_t pause_until_ns;
 
 	struct lessee_step step;
@@ -82,11 +73,9 @@ struct lease_mount {
 	/* The last session that asked for a directory delegation. */
 	uint64_t deleg_core_session;
 
-	/*
-	 * GETATTR requests for directories that wait for their reply. The mount
+	/* GETATTR requests for directories that wait for their reply. The mount
 	 * holds such a reply back until the kernel has dropped the directory's
-	 * outdated names from its cache.
-	 */
+	 * outdated names from its cache. */
 	struct lease_request *waiters;
 	uint64_t gate_timer;
 	struct lease_round *rounds[LEASE_DIRS];
@@ -95,24 +84,18 @@ struct lease_mount {
 struct lease_mount *lease_mount_new(struct lease_group *group,
 				    struct library *library);
 void lease_mount_kill(struct lease_mount *mount);
-/*
- * Checks that nothing outdated is valid in the kernel's cache or in the mount's
- * own cache.
- */
+/* Checks that nothing outdated is valid in the kernel's cache or in the mount's
+ * own cache. */
 void lease_mount_check(struct lease_mount *mount);
 
 /* --- requests of the kernel --- */
 
-/*
- * One lookup of a name or of attributes, which the cluster or the mount's cache
- * answers.
- */
+/* One lookup of a name or of attributes, which the cluster or the mount's cache
+ * answers. */
 struct lease_read {
 	struct lease_mount *mount;
-	/*
-	 * The number of the name to look up, or LEASE_NO_PLACE to get the
-	 * attributes of `ino`.
-	 */
+	/* The number of the name to look up, or LEASE_NO_PLACE to get the
+	 * attributes of `ino`. */
 	uint32_t place;
 	uint64_t ino;
 	/* gets `ctx` when the read has ended, perhaps at once */
@@ -123,15 +106,11 @@ struct lease_read {
 	struct lease_attr attr;
 };
 
-/*
- * A GETATTR or LOOKUP of the kernel. The caller sets the fields up to `ctx`,
- * and zeroes the rest.
- */
+/* A GETATTR or LOOKUP of the kernel. The caller sets the fields up to `ctx`,
+ * and zeroes the rest. */
 struct lease_request {
-	/*
-	 * The caller sets read.mount. For lease_lend_look(), it also sets
-	 * read.place and read.ino.
-	 */
+	/* The caller sets read.mount. For lease_lend_look(), it also sets
+	 * read.place and read.ino. */
 	struct lease_read read;
 	int32_t thread;
 	/* Called when the kernel has taken the reply. */
@@ -147,38 +126,30 @@ struct lease_request {
 	bool had_round, passes;
 };
 
-/*
- * Serves a GETATTR or LOOKUP of the simulated kernel. The answer is in
- * request->read when request->done() is called.
- */
+/* Serves a GETATTR or LOOKUP of the simulated kernel. The answer is in
+ * request->read when request->done() is called. */
 void lease_lend_look(struct lease_request *request);
 
 struct lease_command {
 	DistributedFs__FileOp op;
-	/*
-	 * The numbers of the names that the command changes. Only a rename uses
-	 * the second.
-	 */
+	/* The numbers of the names that the command changes. Only a rename uses
+	 * the second. */
 	uint32_t places[2];
 	uint64_t ino;	 /* the inode that is changed or linked, or 0 */
 	uint64_t source; /* the source inode of a copy */
 	bool exchanges;
 };
 
-/*
- * Makes a change through this mount. The simulated kernel must hold the locks
+/* Makes a change through this mount. The simulated kernel must hold the locks
  * of the directories that change. done() gets the result when the kernel has
- * taken the reply.
- */
+ * taken the reply. */
 void lease_own_change(struct lease_mount *mount,
 		      const struct lease_command *command, int32_t thread,
 		      void (*done)(void *ctx, enum rfs_err err), void *ctx);
 
-/*
- * Re-examines the requests that wait for the kernel to drop outdated names.
+/* Re-examines the requests that wait for the kernel to drop outdated names.
  * Call it when a change through this mount has ended, or the kernel has
- * released a directory's lock.
- */
+ * released a directory's lock. */
 void lease_lend_wake(struct lease_mount *mount);
 
 /* --- shared by lease_mount.c, lease_lend.c and lease_own.c --- */
@@ -190,10 +161,8 @@ struct lent_place lease_mount_place(const struct lease_mount *mount,
 uint64_t lease_mount_name_hash(const struct lease_mount *mount, uint32_t place);
 void lease_mount_read(struct lease_read *read);
 void lease_mount_take_back(struct lease_mount *mount, struct hold_run run);
-/*
- * Lets the mount send its next request about its lease, if one is due. Call it
- * after anything that may make one due.
- */
+/* Lets the mount send its next request about its lease, if one is due. Call it
+ * after anything that may make one due. */
 void lease_mount_wake(struct lease_mount *mount);
 /* Run `call` in the mount's process, after the delay of a thread's wake-up. The
  * mount may be paused or cut off meanwhile. */

@@ -1,5 +1,4 @@
-/*
- * A simulated thread on a mount with -o lease. It calls stat(2) on paths with
+/* A simulated thread on a mount with -o lease. It calls stat(2) on paths with
  * two components, and now and then changes what it has found.
  *
  * It checks the invariant `stale-look`: the name and the attributes that a call

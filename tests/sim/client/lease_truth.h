@@ -18,10 +18,8 @@
 #define LEASE_NAMES  3u /* names in each directory */
 #define LEASE_PLACES (LEASE_DIRS * LEASE_NAMES)
 
-/*
- * The history of one value, by log index: the inode that a name points to, or
- * the version of an inode. Before the first change, the value was 0.
- */
+/* The history of one value, by log index: the inode that a name points to, or
+ * the version of an inode. Before the first change, the value was 0. */
 struct lease_history {
 	struct lease_change {
 		uint64_t index;
@@ -50,15 +48,11 @@ struct lease_truth {
 	/* the command of the log entry that is being applied */
 	struct command command;
 	struct lease_wait *waits;
-	/*
-	 * The log index of the oldest unanswered request that a session return
-	 * its lease (a recall); 0 if there is none.
-	 */
+	/* The log index of the oldest unanswered request that a session return
+	 * its lease (a recall); 0 if there is none. */
 	uint64_t recall_index;
-	/*
-	 * The simulator's true time of the entry at recall_index; 0 if it is
-	 * unknown.
-	 */
+	/* The simulator's true time of the entry at recall_index; 0 if it is
+	 * unknown. */
 	int64_t recall_ns;
 };
 
@@ -66,27 +60,22 @@ struct lease_truth {
  * and `ctx`. */
 void lease_truth_start(struct lease_truth *truth, struct world *world);
 
-/*
- * Return the name of a test directory in its parent, and the text of the name
+/* Return the name of a test directory in its parent, and the text of the name
  * with the number `place`. That name is in the directory place / LEASE_NAMES.
  */
 const char *lease_truth_dir_name(uint32_t dir);
 const char *lease_truth_name(uint32_t place);
 
-/*
- * Return true if the inode had this version, or the name with the number
+/* Return true if the inode had this version, or the name with the number
  * `place` pointed to this inode, at any log index from `since` on. For a name,
- * ino 0 means that the name did not exist.
- */
+ * ino 0 means that the name did not exist. */
 bool lease_truth_had_version(const struct lease_truth *truth, uint64_t ino,
 			     uint64_t version, uint64_t since);
 bool lease_truth_had_name(const struct lease_truth *truth, uint32_t place,
 			  uint64_t ino, uint64_t since);
 
-/*
- * Returns true if a session other than `session` has a delegation of the inode:
- * the exclusive right to change it locally.
- */
+/* Returns true if a session other than `session` has a delegation of the inode:
+ * the exclusive right to change it locally. */
 bool lease_truth_is_held(struct lease_truth *truth, uint64_t ino,
 			 uint64_t session);
 

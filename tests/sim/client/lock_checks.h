@@ -59,20 +59,16 @@ struct lock_claim {
 	/* True if another program has had a conflicting lock since the
 	 * grant. */
 	bool is_taken[LOCK_BYTES];
-	/*
-	 * For each byte with an exclusive lock, the serial number of that
-	 * grant; otherwise 0.
-	 */
+	/* For each byte with an exclusive lock, the serial number of that
+	 * grant; otherwise 0. */
 	uint64_t grant[LOCK_BYTES];
 };
 
 struct lock_change {
 	uint32_t file;
 	uint32_t byte;
-	/*
-	 * The serial number of the lock grant under which this change was made;
-	 * 0 if it was made without a lock.
-	 */
+	/* The serial number of the lock grant under which this change was made;
+	 * 0 if it was made without a lock. */
 	uint64_t grant;
 	bool appends;
 	bool reported;
@@ -89,10 +85,8 @@ struct lock_checks {
 	/* True if another process than first_asker has asked for a lock of the
 	 * file. */
 	bool is_contended[LOCK_FILES];
-	/*
-	 * True if programs may freeze or suspend their process, or cut it off
-	 * from the network.
-	 */
+	/* True if programs may freeze or suspend their process, or cut it off
+	 * from the network. */
 	bool stalls;
 	uint64_t serial;
 	struct lock_change changes[LOCK_CHANGES_MAX];
@@ -105,35 +99,28 @@ struct lock_checks {
 void lock_checks_granted(struct lock_checks *checks, struct lock_claim *claim,
 			 const struct lock *lock, uint64_t session);
 
-/*
- * Call it before the program asks for `lock`. A request for a shared lock gives
+/* Call it before the program asks for `lock`. A request for a shared lock gives
  * up the program's exclusive locks on those bytes. may_yield is true if the
- * request may release the program's present locks.
- */
+ * request may release the program's present locks. */
 void lock_checks_asks(struct lock_checks *checks, struct lock_claim *claim,
 		      const struct lock *lock, bool may_yield);
 
 /* Call it before the program releases all its locks, and when it is killed. */
 void lock_checks_dropped(struct lock_checks *checks, struct lock_claim *claim);
 
-/*
- * Looks for another program that now holds a lock which conflicts with `lock`.
+/* Looks for another program that now holds a lock which conflicts with `lock`.
  * Returns the `version` of that program's struct lock_claim, or 0 if there is
- * no such program.
- */
+ * no such program. */
 uint64_t lock_checks_in_way(const struct lock_checks *checks,
 			    const struct lock_claim *claim,
 			    const struct lock *lock);
 
-/*
- * Checks that a mount still has the program's locks and their session, right
- * after the mount has crashed (the invariant `lock kept`).
- */
+/* Checks that a mount still has the program's locks and their session, right
+ * after the mount has crashed (the invariant `lock kept`). */
 void lock_checks_survived(const struct lock_checks *checks,
 			  const struct lock_claim *claim);
 
-/*
- * Call it when the mount has tried to get this file's locks back in a new
+/* Call it when the mount has tried to get this file's locks back in a new
  * session. If the cluster refused, the function checks that the refusal had a
  * cause. Set has_stray_heir if an earlier process of the mount had asked for
  * the locks in yet another session, and then crashed. That counts as a cause.
@@ -142,22 +129,18 @@ void lock_checks_reclaimed(struct lock_checks *checks,
 			   const struct library *library, uint32_t file,
 			   const struct lockcall *call, bool has_stray_heir);
 
-/*
- * Checks that no two programs believe that they hold conflicting locks (`two
+/* Checks that no two programs believe that they hold conflicting locks (`two
  * holders`). Also checks that no program relies again on a lock that another
- * has had meanwhile (`taken-lock`).
- */
+ * has had meanwhile (`taken-lock`). */
 void lock_checks_holders(const struct lock_checks *checks);
 
 /* Record a new change, and return its number. */
 uint32_t lock_checks_change(struct lock_checks *checks,
 			    const struct lock_change *change);
 
-/*
- * Returns a call that appends `count` change numbers to a test file, so that
+/* Returns a call that appends `count` change numbers to a test file, so that
  * the file shows which changes took effect. `numbers` must stay valid until the
- * call ends.
- */
+ * call ends. */
 struct call *lock_checks_append(const struct lock_checks *checks,
 				struct library *library, uint32_t *numbers,
 				size_t count);
@@ -176,18 +159,14 @@ void lock_checks_opened(struct lock_checks *checks, uint64_t session);
 uint64_t lock_checks_ended_session(const struct lock_checks *checks,
 				   const struct library *library);
 
-/*
- * Checks that the process's session has nothing left on this file in the
+/* Checks that the process's session has nothing left on this file in the
  * cluster (`left behind`). Call it when the process has no lock on the file, no
- * lock request, and no request with an unknown outcome.
- */
+ * lock request, and no request with an unknown outcome. */
 void lock_checks_forgotten(const struct lock_checks *checks,
 			   const struct library *library, uint32_t file);
 
-/*
- * Checks that no lock and no session is left. Call it when all processes have
- * ended, longer ago than the session timeout.
- */
+/* Checks that no lock and no session is left. Call it when all processes have
+ * ended, longer ago than the session timeout. */
 void lock_checks_finish(const struct lock_checks *checks);
 
 #endif

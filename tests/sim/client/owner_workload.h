@@ -1,5 +1,4 @@
-/*
- * Mounts compete for the exclusive ownership of one directory, and change it.
+/* Mounts compete for the exclusive ownership of one directory, and change it.
  * A mount that takes the directory gets a token as proof of its ownership.
  * Drivers of container volumes may release a mount, which ends its ownership.
  * An earlier owner, or a released mount, must not change the directory any

@@ -1,5 +1,4 @@
-/*
- * Simulates the distribution of time to many hosts in three sites. Three nodes
+/* Simulates the distribution of time to many hosts in three sites. Three nodes
  * define the time. The other hosts are followers: relays, which pass the time
  * on, and leaves, which do not.
  *
@@ -28,19 +27,15 @@ struct hierarchy_plan {
 };
 
 struct hierarchy_host {
-	/*
-	 * A test may set the fields of this group at any time, to inject
-	 * faults.
-	 */
+	/* A test may set the fields of this group at any time, to inject
+	 * faults. */
 	bool dead;
 	bool cut_from_nodes;
 	int64_t lie_ns;		 /* added to the time that it tells */
 	uint64_t lie_epochs;	 /* added to the epoch that it tells */
 	enum timesync_leap leap; /* the leap second that it announces */
-	/*
-	 * A test may change clock.raw_ahead_ns, to simulate a clock jump that
-	 * nobody reports.
-	 */
+	/* A test may change clock.raw_ahead_ns, to simulate a clock jump that
+	 * nobody reports. */
 	struct sim_clock clock;
 
 	struct timesync *timesync;
@@ -49,10 +44,8 @@ struct hierarchy_host {
 	uint64_t tick;
 	/* For each server's index, the number of the request under way. */
 	uint64_t *pending;
-	/*
-	 * For each host index, true if that host must be notified when this
-	 * host's state as a time source changes.
-	 */
+	/* For each host index, true if that host must be notified when this
+	 * host's state as a time source changes. */
 	bool *waiting;
 	struct follower_offer told;
 };
@@ -71,15 +64,12 @@ struct hierarchy {
 	struct {
 		uint64_t number;
 		uint32_t carrier;
-		/*
-		 * The constant that is added to the oscillator of the node
-		 * `carrier` to give the cluster's time in this epoch.
-		 */
+		/* The constant that is added to the oscillator of the node
+		 * `carrier` to give the cluster's time in this epoch. */
 		int64_t offset_ns;
 	} epochs[HIERARCHY_EPOCHS_MAX];
 	uint32_t epoch_count;
-	/*
-	 * The statistics of the run. Ten times a second, each running
+	/* The statistics of the run. Ten times a second, each running
 	 * follower's clock is compared with the true time of the epoch that it
 	 * names. Errors and bounds are recorded only while `measuring` is set.
 	 */
@@ -87,10 +77,8 @@ struct hierarchy {
 	bool measuring;
 };
 
-/*
- * Makes the hosts. At first, node 0 defines the time, in epoch 1. `measure` is
- * borrowed.
- */
+/* Makes the hosts. At first, node 0 defines the time, in epoch 1. `measure` is
+ * borrowed. */
 struct hierarchy *hierarchy_new(const struct hierarchy_plan *plan,
 				struct measure *measure);
 void hierarchy_free(struct hierarchy *h);
@@ -100,17 +88,14 @@ void hierarchy_run(struct hierarchy *h, int64_t for_ns);
 /* Restarts a host that was dead. */
 void hierarchy_wake(struct hierarchy *h, uint32_t index);
 
-/*
- * Simulates a change of leader: from now on this node's clock defines the time,
+/* Simulates a change of leader: from now on this node's clock defines the time,
  * in the given epoch. The new time starts ahead_ns ahead of the previous one.
  */
 void hierarchy_elect(struct hierarchy *h, uint32_t node, uint64_t epoch,
 		     int64_t ahead_ns);
 
-/*
- * Runs the scenario `scale` with one seed, and adds its results to *measure, as
- * measure_run() does for other scenarios.
- */
+/* Runs the scenario `scale` with one seed, and adds its results to *measure, as
+ * measure_run() does for other scenarios. */
 void hierarchy_measure(struct measure *measure, const struct scenario *scenario,
 		       uint64_t seed);
 

@@ -1,7 +1,5 @@
-/*
- * The statistics of a run of the clock simulator: clock error, error bound,
- * packet rate and recovery time.
- */
+/* The statistics of a run of the clock simulator: clock error, error bound,
+ * packet rate and recovery time. */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_MEASURE_H
 #define RAFTFS_TESTS_SIM_CLOCK_MEASURE_H
 
@@ -25,14 +23,11 @@ struct measure {
 	uint32_t runs;
 	/* The slowest recovery from a fault; -1 if none was measured yet. */
 	double recover_s;
-	/*
-	 * Seconds from the start until every node's error bound was below 1 ms.
+	/* Seconds from the start until every node's error bound was below 1 ms.
 	 */
 	double usable_s;
-	/*
-	 * The number of clock readings that had no error bound, after the
-	 * scenario's warm-up time.
-	 */
+	/* The number of clock readings that had no error bound, after the
+	 * scenario's warm-up time. */
 	uint64_t unusable;
 };
 

@@ -1,5 +1,4 @@
-/*
- * Checks the dates in a simulated group of hosts (site.h) as its users could.
+/* Checks the dates in a simulated group of hosts (site.h) as its users could.
  * It looks at the dates of files, and at each host's published clock (its
  * "page"), kernel clock and NTP answers. The test says which date is right. The
  * checks:
@@ -22,54 +21,40 @@
  * and battery clocks drift a little. */
 #define ORACLE_SAME_NS (3 * NS_PER_SEC)
 
-/*
- * The checker of a simulated site's dates. Zero it at first, except for `site`.
+/* The checker of a simulated site's dates. Zero it at first, except for `site`.
  */
 struct oracle {
 	struct site *site;
 	char failure[200]; /* the first failure; empty if there is none */
 
-	/*
-	 * The test declares which date is right. This is that date's offset
-	 * from UTC.
-	 */
+	/* The test declares which date is right. This is that date's offset
+	 * from UTC. */
 	int64_t right_ns;
-	/*
-	 * True if most nodes have the right date. A node that is down counts as
+	/* True if most nodes have the right date. A node that is down counts as
 	 * right if it will boot with the right date before the cluster stops
-	 * waiting for it.
-	 */
+	 * waiting for it. */
 	bool most_are_right;
-	/*
-	 * True while a new cluster has no source for the date, and so guesses
-	 * it. The dates of its files then do not count for past_ns.
-	 */
+	/* True while a new cluster has no source for the date, and so guesses
+	 * it. The dates of its files then do not count for past_ns. */
 	bool is_guessing;
-	/*
-	 * The latest right date that the cluster has reached. No clock may be
-	 * set behind it.
-	 */
+	/* The latest right date that the cluster has reached. No clock may be
+	 * set behind it. */
 	int64_t past_ns;
-	/*
-	 * Hosts learn of a step forward a little late, so the checks use older
+	/* Hosts learn of a step forward a little late, so the checks use older
 	 * values of past_ns. lagging_ns has two such values, taken some seconds
-	 * apart. lagged_ns is the UTC at which the newer one was taken.
-	 */
+	 * apart. lagged_ns is the UTC at which the newer one was taken. */
 	int64_t lagging_ns[2], lagged_ns;
 	int64_t file_ns; /* the date of the newest file */
 	int64_t file_off_ns;
 	uint32_t serving_count; /* nodes that give NTP clients a time */
 	int64_t served_ns;	/* UTC when a node last served NTP */
-	/*
-	 * The offset from UTC of the follower's clock; the follower is the host
+	/* The offset from UTC of the follower's clock; the follower is the host
 	 * that is no node. The offset must stay near this value while no node
 	 * serves NTP. The value is updated while a node serves NTP, and when
-	 * the follower boots or its clock is set.
-	 */
+	 * the follower boots or its clock is set. */
 	int64_t follower_off_ns;
 	struct oracle_host {
-		/*
-		 * A right date that the host has had time to save on its disk.
+		/* A right date that the host has had time to save on its disk.
 		 */
 		int64_t kept_ns;
 		/* True if its clock was set to a wrong date since its boot. */
@@ -80,43 +65,34 @@ struct oracle {
 void oracle_fail(struct oracle *oracle, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/*
- * Checks that every stated error bound contains the true time. Call it after
- * any site_step().
- */
+/* Checks that every stated error bound contains the true time. Call it after
+ * any site_step(). */
 void oracle_check_bounds(struct oracle *oracle);
 /* Checks the hosts' dates. Call it once a second. */
 void oracle_check_dates(struct oracle *oracle);
 
-/*
- * Call these when a file has got a date, a daemon has stepped its host's clock,
- * a host has booted, or somebody has set a host's clock.
- */
+/* Call these when a file has got a date, a daemon has stepped its host's clock,
+ * a host has booted, or somebody has set a host's clock. */
 void oracle_dated(struct oracle *oracle, int64_t file_ns);
 void oracle_stepped(struct oracle *oracle, const struct site_host *host,
 		    int64_t by_ns);
 void oracle_booted(struct oracle *oracle, const struct site_host *host);
 void oracle_was_set(struct oracle *oracle, const struct site_host *host);
 
-/*
- * Changes the date that counts as right to UTC plus right_ns. Call it when the
- * cluster is told a date that may overrule its earlier dates.
- */
+/* Changes the date that counts as right to UTC plus right_ns. Call it when the
+ * cluster is told a date that may overrule its earlier dates. */
 void oracle_redate(struct oracle *oracle, int64_t right_ns);
 
 /* Call it when the site has had the right date for a while. */
 void oracle_settled(struct oracle *oracle);
 
-/*
- * Checks that the clock that programs read shows the right date on every host.
+/* Checks that the clock that programs read shows the right date on every host.
  */
 void oracle_check_pages(struct oracle *oracle);
 
-/*
- * Describes the first file, published clock or corrected system clock that does
+/* Describes the first file, published clock or corrected system clock that does
  * not have the right date. Returns NULL if there is none. The text is valid
- * until the next call.
- */
+ * until the next call. */
 const char *oracle_wrong(const struct oracle *oracle);
 
 static inline int64_t oracle_off_ns(const struct site_host *host)

@@ -1,8 +1,6 @@
-/*
- * Simulated public NTP servers outside the cluster, good and bad, for scenarios
+/* Simulated public NTP servers outside the cluster, good and bad, for scenarios
  * that set `pool`. The simulator's true time is UTC. The packets go through
- * core/ntp.h, as in the daemon.
- */
+ * core/ntp.h, as in the daemon. */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_POOL_H
 #define RAFTFS_TESTS_SIM_CLOCK_POOL_H
 

@@ -13,17 +13,13 @@
  * nodes stay as they are. */
 void server_answer(const struct sim *sim, struct sim_event *reply);
 
-/*
- * Scripts for scenario.each_second. The first announces a leap second at the
- * end of 2023. The second steps the server's clock each minute.
- */
+/* Scripts for scenario.each_second. The first announces a leap second at the
+ * end of 2023. The second steps the server's clock each minute. */
 void server_leap(struct sim *sim, uint32_t second);
 void server_steps(struct sim *sim, uint32_t second);
 
-/*
- * Returns true while the node cannot know yet that the server's clock was
- * stepped.
- */
+/* Returns true while the node cannot know yet that the server's clock was
+ * stepped. */
 bool server_step_is_unknown(const struct sim *sim, uint32_t index);
 
 #endif

@@ -1,5 +1,4 @@
-/*
- * The clock simulator: clusters of clock cores on simulated oscillators and
+/* The clock simulator: clusters of clock cores on simulated oscillators and
  * networks, without Raft.
  *
  * A run has one seed, one event queue, and a true time in ns. Each node runs
@@ -31,12 +30,10 @@
 struct pending {
 	uint64_t number; /* 0 if no request is under way */
 	int64_t t1_ns;
-	/*
-	 * `answered` is the number of the last answered request. `last` is that
+	/* `answered` is the number of the last answered request. `last` is that
 	 * exchange, with the true time at which the answer left the peer.
 	 * `answered` is reset to 0 once the clock core has been told that
-	 * departure time.
-	 */
+	 * departure time. */
 	uint64_t answered;
 	struct timesync_exchange last;
 };
@@ -46,10 +43,8 @@ struct node {
 	uint32_t index;
 	uint32_t region;
 	struct sim_clock clock;
-	/*
-	 * The oscillator's rate error, which follows a random walk.
-	 * clock.rate_ppb is this value, rounded.
-	 */
+	/* The oscillator's rate error, which follows a random walk.
+	 * clock.rate_ppb is this value, rounded. */
 	double rate_ppb;
 	struct timesync *timesync; /* NULL while the node is stopped */
 	struct timesync_config config;
@@ -60,24 +55,18 @@ struct node {
 	uint32_t peers[TIMESYNC_PEERS_MAX];
 	uint32_t peer_count;
 	struct pending pending[TIMESYNC_PEERS_MAX];
-	/*
-	 * For each peer, this node's fastest exchange with it that the peer has
+	/* For each peer, this node's fastest exchange with it that the peer has
 	 * not been told of yet. The next reply to that peer reports the
-	 * exchange. Its field `peer` is 0 if there is none.
-	 */
+	 * exchange. Its field `peer` is 0 if there is none. */
 	struct timesync_exchange asked[TIMESYNC_PEERS_MAX];
-	/*
-	 * Added to the core's count of clock jumps (disruptions), so that the
-	 * count never repeats after a restart.
-	 */
+	/* Added to the core's count of clock jumps (disruptions), so that the
+	 * count never repeats after a restart. */
 	uint32_t disruptions_base;
 	/* Chooses the leader; used only if scenario.ruled is set. */
 	struct carrier carrier;
 	bool lies;
-	/*
-	 * True if this node, when it lies about the time, tells different lies:
-	 * nodes with an odd index get the error with the opposite sign.
-	 */
+	/* True if this node, when it lies about the time, tells different lies:
+	 * nodes with an odd index get the error with the opposite sign. */
 	bool two_faced;
 	bool cut;
 	uint64_t packets; /* sent: requests and replies */
@@ -104,36 +93,26 @@ struct sim_event {
 	uint32_t node; /* index of the node where it happens */
 	uint32_t from; /* index of the other end */
 	uint64_t number;
-	/*
-	 * In a request: the asker wants a follow-up with the answer's true
-	 * departure time.
-	 */
+	/* In a request: the asker wants a follow-up with the answer's true
+	 * departure time. */
 	bool follow_up;
-	/*
-	 * In a request: the asker warns that its error bound for UTC was wrong
-	 * (polling.h).
-	 */
+	/* In a request: the asker warns that its error bound for UTC was wrong
+	 * (polling.h). */
 	bool warns;
 	/* In a reply: the sender's raw time at the true departure. */
 	int64_t departed_ns;
-	/*
-	 * For TICK, TIMEOUT and LOOK: the node's `boot` when the event was
-	 * posted, which tells whether the node has restarted since.
-	 */
+	/* For TICK, TIMEOUT and LOOK: the node's `boot` when the event was
+	 * posted, which tells whether the node has restarted since. */
 	uint64_t boot;
 	struct timesync_exchange exchange;
 	struct ntp_packet ntp;
-	/*
-	 * In a reply: an earlier exchange in which the answering node asked
-	 * this node. Its field `peer` is 0 if there is none.
-	 */
+	/* In a reply: an earlier exchange in which the answering node asked
+	 * this node. Its field `peer` is 0 if there is none. */
 	struct timesync_exchange told;
 };
 
-/*
- * The true cluster time during one leader's epoch: the oscillator of that node
- * (`carrier`) plus a constant.
- */
+/* The true cluster time during one leader's epoch: the oscillator of that node
+ * (`carrier`) plus a constant. */
 struct epoch_truth {
 	uint64_t number;
 	uint32_t carrier;
@@ -177,33 +156,26 @@ struct sim *sim_new(const struct scenario *scenario, uint64_t seed,
 		    bool tracing);
 void sim_free(struct sim *sim);
 
-/*
- * Runs all events until the true time until_ns, including the random changes of
- * the oscillators' rates.
- */
+/* Runs all events until the true time until_ns, including the random changes of
+ * the oscillators' rates. */
 void sim_run(struct sim *sim, int64_t until_ns);
 
 void sim_start(struct sim *sim, uint32_t index);
 void sim_stop(struct sim *sim, uint32_t index);
 
-/*
- * Makes this node the leader of the next epoch. Its clock continues the
- * cluster's time without a jump.
- */
+/* Makes this node the leader of the next epoch. Its clock continues the
+ * cluster's time without a jump. */
 void sim_elect(struct sim *sim, uint32_t index);
 
-/*
- * Makes the node's raw clock jump by by_ns. Its host notices that 20 ms later.
+/* Makes the node's raw clock jump by by_ns. Its host notices that 20 ms later.
  */
 void sim_jump(struct sim *sim, uint32_t index, int64_t by_ns);
 
 /* Changes the rate of the node's oscillator at once, by by_ppb. */
 void sim_rate_step(struct sim *sim, uint32_t index, double by_ppb);
 
-/*
- * Returns the index of the node whose clock defines the time in the newest
- * epoch, or sim->count if there is no epoch yet.
- */
+/* Returns the index of the node whose clock defines the time in the newest
+ * epoch, or sim->count if there is no epoch yet. */
 uint32_t sim_carrier(const struct sim *sim);
 
 /* What a node publishes now, compared with the true time of the epoch it

@@ -1,5 +1,4 @@
-/*
- * Simulates whole hosts in one process, to test how they keep the date. The
+/* Simulates whole hosts in one process, to test how they keep the date. The
  * hosts are the cluster's nodes, a follower (a host that keeps cluster time but
  * is no node), a single host whose NTP server is the first node, and the nodes'
  * own NTP server.
@@ -28,20 +27,16 @@
 /* Host i has the address 10.0.0.(i + 1). */
 #define SITE_SERVER_ADDRESS "10.0.0.100"
 
-/*
- * The host's clock options. Each field sets the corresponding option in its
- * configuration file.
- */
+/* The host's clock options. Each field sets the corresponding option in its
+ * configuration file. */
 struct site_policy {
 	bool steers;
 	bool serve_local;
 	int64_t step_threshold_ns;
 	int64_t step_limit;
 	int64_t max_change_ns;
-	/*
-	 * For the next three fields, 0 leaves the option out of the host's
-	 * configuration file.
-	 */
+	/* For the next three fields, 0 leaves the option out of the host's
+	 * configuration file. */
 	int64_t max_slew_ppm;
 	int64_t void_after_ns;
 	int64_t bound_growth_ppm;
@@ -81,10 +76,8 @@ struct site {
 	bool silent;	 /* the NTP server does not answer */
 	int64_t server_ahead_ns;
 	int64_t uplink_ns; /* round trip to the NTP server */
-	/*
-	 * The error bound that all hosts aim at. A wide bound needs fewer
-	 * packets, which makes the run quick.
-	 */
+	/* The error bound that all hosts aim at. A wide bound needs fewer
+	 * packets, which makes the run quick. */
 	int target_bound_ms;
 	bool tracing; /* print the hosts' logs */
 	/* Called when a daemon has stepped its host's clock, and when a file
@@ -109,10 +102,8 @@ void site_boot(struct site_host *host, int64_t off_ns);
 /* Stops the host's daemons, and starts them again at once. */
 void site_restart(struct site_host *host);
 
-/*
- * Stop the host in order, or by a power cut. Both do nothing to a host that is
- * down.
- */
+/* Stop the host in order, or by a power cut. Both do nothing to a host that is
+ * down. */
 void site_shut_down(struct site_host *host);
 void site_cut_power(struct site_host *host);
 
@@ -123,10 +114,8 @@ void site_forget_date(const struct site_host *host);
 /* Sets the host's wall clock to UTC plus off_ns, as `date -s` does. */
 void site_set_clock(struct site_host *host, int64_t off_ns);
 
-/*
- * Sets the cluster's date to UTC plus off_ns, as `raftfs clock set` does on
- * this node. Returns false if the date is refused.
- */
+/* Sets the cluster's date to UTC plus off_ns, as `raftfs clock set` does on
+ * this node. Returns false if the date is refused. */
 bool site_set_date(struct site_host *host, int64_t off_ns);
 
 /* Advances to the next event, or to until_ns (UTC) if that is earlier. */
@@ -140,10 +129,8 @@ struct clock_sample site_page(const struct site_host *host);
 /* The host's answer to an NTP client. */
 struct ntp_packet site_serve(struct site_host *host);
 
-/*
- * Asks the leader to write a file, which gets the cluster's date. Returns false
- * if there is no leader.
- */
+/* Asks the leader to write a file, which gets the cluster's date. Returns false
+ * if there is no leader. */
 bool site_write_file(struct site *site);
 
 void site_trace(const struct site *site, const char *format, ...)

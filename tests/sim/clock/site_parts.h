@@ -1,7 +1,5 @@
-/*
- * The internal interfaces between the files that implement site.h, the
- * simulation of whole hosts.
- */
+/* The internal interfaces between the files that implement site.h, the
+ * simulation of whole hosts. */
 #ifndef RAFTFS_TESTS_SIM_CLOCK_SITE_PARTS_H
 #define RAFTFS_TESTS_SIM_CLOCK_SITE_PARTS_H
 
@@ -36,10 +34,8 @@ void site_net_deliver(struct site *site);
 
 /* -- site_node.c -- */
 
-/*
- * Starts the simulated raftd and storaged, and gives their shared-memory pages
- * to the host's timesyncd.
- */
+/* Starts the simulated raftd and storaged, and gives their shared-memory pages
+ * to the host's timesyncd. */
 void site_node_start(struct site_host *host);
 void site_node_stop(struct site_host *host);
 bool site_node_set_date(struct site_host *host,

@@ -8,10 +8,8 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/*
- * Makes the sector at `offset` unreadable. The offset must lie in the file. fd
- * is borrowed, and must be open for reading and writing.
- */
+/* Makes the sector at `offset` unreadable. The offset must lie in the file. fd
+ * is borrowed, and must be open for reading and writing. */
 void badsectors_add(int fd, off_t offset);
 
 /* Returns true, with errno EIO, if the write covers only a part of a bad

@@ -1,5 +1,4 @@
-/*
- * Remembers which chunk files (pieces of file data) a simulated disk has, only
+/* Remembers which chunk files (pieces of file data) a simulated disk has, only
  * to save time. The invariants list those files again and again. And after a
  * restart of any storaged, all nodes look for each chunk id that was reserved
  * for it. Without this cache, that takes longer than all the rest of a seed.

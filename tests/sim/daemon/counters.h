@@ -1,7 +1,5 @@
-/*
- * The simulator's coverage counters for nodes that run the real storaged. Each
- * row is X(name, text, essential); tests/sim/coverage.h explains them.
- */
+/* The simulator's coverage counters for nodes that run the real storaged. Each
+ * row is X(name, text, essential); tests/sim/coverage.h explains them. */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_COUNTERS_H
 #define RAFTFS_TESTS_SIM_DAEMON_COUNTERS_H
 

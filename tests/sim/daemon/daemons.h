@@ -33,23 +33,17 @@ struct daemon {
 	struct raftd_side *raftd;  /* NULL while raftd is down */
 	struct volume volume;
 	struct second_disk second_disk;
-	/*
-	 * The true time until which storaged's network port is blocked in both
-	 * directions.
-	 */
+	/* The true time until which storaged's network port is blocked in both
+	 * directions. */
 	int64_t port_blocked_until_ns;
-	/*
-	 * The true time until which the link between raftd and storaged is
-	 * slow.
-	 */
+	/* The true time until which the link between raftd and storaged is
+	 * slow. */
 	int64_t link_slow_until_ns;
 	/* The rate of each stream between this node and a peer; 0 for no
 	 * limit. */
 	int64_t thin_bytes_per_sec;
-	/*
-	 * Bytes of bulk data that were sent to the node while that limit
-	 * applied.
-	 */
+	/* Bytes of bulk data that were sent to the node while that limit
+	 * applied. */
 	uint64_t thin_bytes;
 	/* Bytes of chunks that the node has sent or passed on. */
 	uint64_t put_bytes;
@@ -57,8 +51,7 @@ struct daemon {
 	bool garbles_all;
 	/* A bit for each role (enum role) that the node was ever given. */
 	uint32_t had_roles;
-	/*
-	 * A witness is a node that keeps only the file data that a data node
+	/* A witness is a node that keeps only the file data that a data node
 	 * lacks. Before it drops chunks, it asks the data nodes to verify their
 	 * copies (N3). This is the last such request of this storaged, or NULL.
 	 */
@@ -74,32 +67,24 @@ struct daemons {
 	struct phases *phases;
 	/* all simulated client processes, including dead ones */
 	struct port *ports;
-	/*
-	 * The only node whose storaged may lose data. If it is NULL, no
+	/* The only node whose storaged may lose data. If it is NULL, no
 	 * storaged loses data, but Raft logs may. A seed never has both kinds
-	 * of loss, because together they could damage a majority.
-	 */
+	 * of loss, because together they could damage a majority. */
 	struct node *unlucky;
 	/* Until then, chunks may be damaged on their way between nodes. */
 	int64_t garbling_until_ns;
 	void (*applied)(void *ctx, const struct machine_entry *entry);
 	void *applied_ctx;
-	/*
-	 * Called when a witness asks other nodes whether they have the chunks
-	 * that it wants to drop, and when it takes their answers.
-	 */
+	/* Called when a witness asks other nodes whether they have the chunks
+	 * that it wants to drop, and when it takes their answers. */
 	void (*reads_back)(void *ctx, const struct node *node,
 			   const struct read_back *read_back);
 	void *reads_back_ctx;
-	/*
-	 * True if a member's removal was refused because of the rules for the
-	 * mix of data nodes and witnesses.
-	 */
+	/* True if a member's removal was refused because of the rules for the
+	 * mix of data nodes and witnesses. */
 	bool was_removal_refused;
-	/*
-	 * The next two fields belong to versions.c, which checks the cluster's
-	 * format version.
-	 */
+	/* The next two fields belong to versions.c, which checks the cluster's
+	 * format version. */
 	bool has_command; /* some node has applied a command */
 	int64_t found_again_ns;
 };
@@ -109,10 +94,8 @@ static inline struct daemon *daemon_of(const struct node *node)
 	return &node->world->daemons->nodes[node->index];
 }
 
-/*
- * Draws the configuration and makes the disks. Call it before any process
- * starts.
- */
+/* Draws the configuration and makes the disks. Call it before any process
+ * starts. */
 void daemons_init(struct world *world);
 
 /* Call these when node.c has started or stopped a process. */

@@ -1,9 +1,7 @@
-/*
- * A replacement for libev's loop in one simulated process (a task). It has
+/* A replacement for libev's loop in one simulated process (a task). It has
  * timers on the task's raw clock, I/O on simulated sockets (wire.h), and
  * prepare, check and idle watchers. Callbacks come in libev's order: by
- * priority, and timers before I/O.
- */
+ * priority, and timers before I/O. */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_EVLOOP_H
 #define RAFTFS_TESTS_SIM_DAEMON_EVLOOP_H
 

@@ -1,5 +1,4 @@
-/*
- * Makes a storaged compute a wrong SHA-256, as after a fault of its memory. The
+/* Makes a storaged compute a wrong SHA-256, as after a fault of its memory. The
  * cluster must correct such a hash from the copies of the data (STORAGE.md E5).
  *
  * The fault strikes only data that begins with a special mark, and only the
@@ -16,8 +15,7 @@
 
 #define HASHES_MARK_BYTES 16
 
-/*
- * Overwrites the start of `data` with the mark that makes its first hash wrong.
+/* Overwrites the start of `data` with the mark that makes its first hash wrong.
  */
 void hashes_mark(uint8_t data[HASHES_MARK_BYTES]);
 

@@ -1,5 +1,4 @@
-/*
- * The scenario `images` puts the disk of one node back to an earlier copy (an
+/* The scenario `images` puts the disk of one node back to an earlier copy (an
  * image), so that the leader must send it entries again (E7). It restores
  * raftd's directory, storaged's, or both. The node may have led, and its image
  * may be older than every snapshot. The other nodes hold all that it forgets,
@@ -19,11 +18,9 @@
 
 extern const struct workload images_workload;
 
-/*
- * Checks that no node is wrongly reported as put back to an old disk image, and
+/* Checks that no node is wrongly reported as put back to an old disk image, and
  * that no log is given up. Call it after each step of a Raft core, in all
- * scenarios.
- */
+ * scenarios. */
 void images_check_step(struct world *world, const struct node *node);
 
 #endif

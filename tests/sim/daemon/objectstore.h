@@ -17,29 +17,21 @@
 
 #include "common/bytes.h"
 
-/*
- * Returns the bytes that were put under this name, even if a fault has damaged
+/* Returns the bytes that were put under this name, even if a fault has damaged
  * the object since. `data` is NULL if there is no such object. The result is
- * valid until the next event.
- */
+ * valid until the next event. */
 struct bytes objectstore_find(const char *name);
 
-/*
- * Returns true if the object exists, and a GET can return the bytes that were
- * put.
- */
+/* Returns true if the object exists, and a GET can return the bytes that were
+ * put. */
 bool objectstore_is_sound(const char *name);
 
-/*
- * Returns true if the object store, being at its quota, has refused the upload
- * of a checkpoint with an id above checkpoint_id.
- */
+/* Returns true if the object store, being at its quota, has refused the upload
+ * of a checkpoint with an id above checkpoint_id. */
 bool objectstore_refused_after(uint64_t checkpoint_id);
 
-/*
- * Simulates a wrong configuration: these nodes use an empty bucket that refuses
- * all changes. `nodes` has a bit for each node's index.
- */
+/* Simulates a wrong configuration: these nodes use an empty bucket that refuses
+ * all changes. `nodes` has a bit for each node's index. */
 void objectstore_mislead(uint32_t nodes);
 
 /* Register `call`, which runs before each deletion that takes effect. */

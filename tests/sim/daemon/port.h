@@ -36,34 +36,24 @@
  * NULL. */
 struct workload {
 	const char *name;
-	/*
-	 * Makes the workload's client processes (ports). The nodes are
+	/* Makes the workload's client processes (ports). The nodes are
 	 * starting; no leader is elected yet. Returns the ctx of the other
-	 * hooks.
-	 */
+	 * hooks. */
 	void *(*start)(struct world *world);
-	/*
-	 * Called when the faults have ended. The clients must complete what
+	/* Called when the faults have ended. The clients must complete what
 	 * they have begun and release what they hold. They may begin only the
-	 * requests of their final checks.
-	 */
+	 * requests of their final checks. */
 	void (*calm)(struct world *world, void *ctx);
-	/*
-	 * Returns true when the workload has ended. It is polled after calm(),
-	 * and the invariant `liveness` is violated unless it becomes true.
-	 */
+	/* Returns true when the workload has ended. It is polled after calm(),
+	 * and the invariant `liveness` is violated unless it becomes true. */
 	bool (*done)(struct world *world, void *ctx);
-	/*
-	 * Polled once done() has returned true. It injects scripted faults
-	 * whose results are known, and returns true at their end.
-	 */
+	/* Polled once done() has returned true. It injects scripted faults
+	 * whose results are known, and returns true at their end. */
 	bool (*drill)(struct world *world, void *ctx);
 	/* Check the final state with the functions under "nodes" below. */
 	void (*finish)(struct world *world, void *ctx);
-	/*
-	 * Checks the invariants of the disks. Called once a second in all
-	 * phases, and after each power cut and each loss of a disk.
-	 */
+	/* Checks the invariants of the disks. Called once a second in all
+	 * phases, and after each power cut and each loss of a disk. */
 	void (*inspect)(struct world *world, void *ctx);
 };
 
@@ -82,53 +72,39 @@ struct port_options {
 	uint32_t uid;	  /* as storaged sees it; also the gid */
 	/* true if the scenario neither freezes this client nor cuts it off */
 	bool spared;
-	/*
-	 * True for a client on a host that is no node. It may use only the
-	 * directory PORT_EXPORT.
-	 */
+	/* True for a client on a host that is no node. It may use only the
+	 * directory PORT_EXPORT. */
 	bool remote;
 };
 
-/*
- * The directory in the root that is exported to the remote client. That client
- * may write there, also as root.
- */
+/* The directory in the root that is exported to the remote client. That client
+ * may write there, also as root. */
 #define PORT_EXPORT "export"
 
-/*
- * Makes a simulated client process; never returns NULL. Its clock's rate error
- * is within the limit that the scenario assumes (rho).
- */
+/* Makes a simulated client process; never returns NULL. Its clock's rate error
+ * is within the limit that the scenario assumes (rho). */
 struct port *port_new(struct world *world, const struct port_options *options);
 
-/*
- * Kills the client process: its connections close, its timers are cancelled,
+/* Kills the client process: its connections close, its timers are cancelled,
  * and no callback follows. The port stays valid for the functions that only
- * read.
- */
+ * read. */
 void port_kill(struct port *port);
 
-/*
- * From now on, the client's clock runs fast by rate_ppb. That may exceed rho,
- * the limit that the product assumes.
- */
+/* From now on, the client's clock runs fast by rate_ppb. That may exceed rho,
+ * the limit that the product assumes. */
 void port_set_rate(struct port *port, int64_t rate_ppb);
 
 /* Register `call` to run before each suspend, like a sleep hook of the host.
  * Unlike the other callbacks, it comes from inside port_suspend(). */
 void port_before_suspend(struct port *port, void (*call)(void *ctx), void *ctx);
 
-/*
- * Return the client's CLOCK_MONOTONIC_RAW, which a suspend stops, and its
- * clock_boot_ns(), which goes on.
- */
+/* Return the client's CLOCK_MONOTONIC_RAW, which a suspend stops, and its
+ * clock_boot_ns(), which goes on. */
 int64_t port_raw_ns(const struct port *port);
 int64_t port_boot_ns(const struct port *port);
 
-/*
- * Returns the raw time that passes during a kernel timeout of timeout_ns on
- * this client. The two differ because the kernel's clock is slewed.
- */
+/* Returns the raw time that passes during a kernel timeout of timeout_ns on
+ * this client. The two differ because the kernel's clock is slewed. */
 int64_t port_timer_ns(const struct port *port, int64_t timeout_ns);
 
 /* Run `call` once, when port_raw_ns() has advanced by after_ns (>= 0). Returns
@@ -136,10 +112,8 @@ int64_t port_timer_ns(const struct port *port, int64_t timeout_ns);
 uint64_t port_after(struct port *port, int64_t after_ns,
 		    void (*call)(void *ctx), void *ctx);
 
-/*
- * Cancels a timer of port_after(). Does nothing for 0, or for a timer that has
- * fired.
- */
+/* Cancels a timer of port_after(). Does nothing for 0, or for a timer that has
+ * fired. */
 void port_cancel(struct port *port, uint64_t timer);
 
 /* The scenario applies the next three faults to all ports that are not spared,
@@ -155,20 +129,16 @@ void port_freeze(struct port *port, int64_t duration_ns);
 void port_suspend(struct port *port, int64_t duration_ns);
 void port_cut_off(struct port *port, int64_t duration_ns);
 
-/*
- * Returns true if the client process is frozen or suspended. For invariants
- * only: a real client cannot know it.
- */
+/* Returns true if the client process is frozen or suspended. For invariants
+ * only: a real client cannot know it. */
 bool port_is_frozen(const struct port *port);
 
 /* --- connections --- */
 
 struct port_events {
-	/*
-	 * Called for each answer, and for each unsolicited notice (id 0).
+	/* Called for each answer, and for each unsolicited notice (id 0).
 	 * `reply` is borrowed for the call. A file descriptor that came with it
-	 * is closed.
-	 */
+	 * is closed. */
 	void (*reply)(void *ctx, struct port_conn *conn,
 		      const DistributedFs__FileReply *reply);
 	/* The last callback; conn is freed when it returns. If `refused` is
@@ -194,11 +164,9 @@ void port_close(struct port_conn *conn);
 
 /* --- nodes, for invariants --- */
 
-/*
- * Returns a bit for each node of the committed membership. Only the scenario
+/* Returns a bit for each node of the committed membership. Only the scenario
  * `copies` changes the membership. The checks after the faults concern these
- * nodes alone.
- */
+ * nodes alone. */
 uint32_t port_members(const struct world *world);
 
 /* Returns true if the node's storaged runs, even if it is paused. */
@@ -224,48 +192,38 @@ void port_node_on_apply(struct world *world,
 /* Returns the index of the newest checkpoint on the node's disk, or 0. The node
  * may be down. */
 uint64_t port_node_checkpoint(struct world *world, uint32_t node);
-/*
- * Normally a node deletes a freed chunk only after a checkpoint. While a full
+/* Normally a node deletes a freed chunk only after a checkpoint. While a full
  * disk blocks checkpoints, it may delete without one (D17). Returns the node's
  * applied log index at the last such time. Chunks that were freed up to that
- * index may be gone without a checkpoint.
- */
+ * index may be gone without a checkpoint. */
 uint64_t port_node_blocked_index(const struct world *world, uint32_t node);
 
-/*
- * Runs `call` for each chunk (piece of file data) of a node, by ascending id.
+/* Runs `call` for each chunk (piece of file data) of a node, by ascending id.
  * `packed` is true if the chunk came in a log entry and is in a pack, a file of
  * many small chunks. Such chunks are listed only while the node is up. The
- * others are durable files.
- */
+ * others are durable files. */
 void port_node_chunks(struct world *world, uint32_t node,
 		      void (*call)(void *ctx, uint64_t id, bool packed),
 		      void *ctx);
 
-/*
- * Reads a chunk that port_node_chunks() lists into `data`, which has room for
+/* Reads a chunk that port_node_chunks() lists into `data`, which has room for
  * `size` bytes; *bytes gets the length. Returns NOENT if the chunk is missing,
- * and CORRUPT if its own checksums do not match.
- */
+ * and CORRUPT if its own checksums do not match. */
 RFS_MUST_USE enum rfs_err port_node_read_chunk(struct world *world,
 					       uint32_t node, uint64_t id,
 					       void *data, uint32_t size,
 					       uint32_t *bytes);
 
-/*
- * Finds a small chunk's record in the pack files of a node that is up. The
- * caller closes record->fd. Returns false if the node has no such record.
- */
+/* Finds a small chunk's record in the pack files of a node that is up. The
+ * caller closes record->fd. Returns false if the node has no such record. */
 struct packs_record;
 bool port_node_find_record(struct world *world, uint32_t node, uint64_t id,
 			   struct packs_record *record);
 
-/*
- * Returns the true time at which the node last lost its disk or had a chunk
+/* Returns the true time at which the node last lost its disk or had a chunk
  * damaged, or 0 if that never happened. In each seed these faults strike only
  * one node, but they may come at any time. Any node may also hold a wrong copy
- * of a chunk that was damaged in the network.
- */
+ * of a chunk that was damaged in the network. */
 int64_t port_node_damaged_ns(const struct world *world, uint32_t node);
 
 #endif

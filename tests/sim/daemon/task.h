@@ -1,5 +1,4 @@
-/*
- * A task is a simulated process with an event loop, from its start to its
+/* A task is a simulated process with an event loop, from its start to its
  * death. It is a storaged, the part of a raftd that talks to storaged, or a
  * client.
  *
@@ -23,20 +22,16 @@ struct task {
 	bool dead;
 	/* The true time until which a client is cut off from the network. */
 	int64_t cut_until_ns;
-	/*
-	 * The true time of the next iteration of `loop`; INT64_MAX if none is
-	 * planned.
-	 */
+	/* The true time of the next iteration of `loop`; INT64_MAX if none is
+	 * planned. */
 	int64_t wake_ns;
 	uint64_t wake_number;
 	/* Called after an iteration in which ev_break() was called. */
 	void (*exits)(struct task *task);
 };
 
-/*
- * Makes a simulated process; never returns NULL. `process` and `clock` must
- * stay valid for ever.
- */
+/* Makes a simulated process; never returns NULL. `process` and `clock` must
+ * stay valid for ever. */
 struct task *task_new(struct world *world, struct node *node,
 		      struct process *process, const struct sim_clock *clock,
 		      const char *name);
@@ -61,10 +56,8 @@ void task_wake(struct task *task);
 void task_post(struct task *task, int64_t after_ns, void (*call)(void *ctx),
 	       void *ctx);
 
-/*
- * Runs `call` after after_ns of true time, outside any simulated process, so
- * that no pause or crash affects it.
- */
+/* Runs `call` after after_ns of true time, outside any simulated process, so
+ * that no pause or crash affects it. */
 void task_post_outside(struct world *world, int64_t after_ns,
 		       void (*call)(void *ctx), void *ctx);
 

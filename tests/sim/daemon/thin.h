@@ -1,5 +1,4 @@
-/*
- * The scenario `thin` tests a very slow ("thin") link. After the random faults,
+/* The scenario `thin` tests a very slow ("thin") link. After the random faults,
  * each stream between one follower's storaged and its peers becomes so slow
  * that a MiB takes longer than any time limit. That node uploads a MiB, and
  * then fetches one that it has missed. The invariants:

@@ -15,16 +15,12 @@
 /* Returns true if an earlier release has created this cluster. */
 bool versions_began_old(const struct world *world);
 
-/*
- * Returns true if a node that is not upgraded yet still keeps the cluster at
- * the oldest format version.
- */
+/* Returns true if a node that is not upgraded yet still keeps the cluster at
+ * the oldest format version. */
 bool versions_has_old_node(const struct world *world);
 
-/*
- * Call the first before the cluster's first nodes start, the second for each
- * entry that a node applies, and the third at the end.
- */
+/* Call the first before the cluster's first nodes start, the second for each
+ * entry that a node applies, and the third at the end. */
 void versions_init(struct world *world);
 void versions_applied(struct node *node, const struct machine_entry *entry);
 void versions_finish(struct world *world);

@@ -1,5 +1,4 @@
-/*
- * The simulated disk of one storaged: a scratch directory, preferably in
+/* The simulated disk of one storaged: a scratch directory, preferably in
  * memory, which the product's storaged/disk and LMDB use.
  *
  * A sync only records the length of its file. A power cut shortens each file to
@@ -20,20 +19,16 @@
 
 struct volume {
 	char path[128]; /* the node's data_dir */
-	/*
-	 * The directory that stands for a second disk. It is inside `path`, and
-	 * empty if there is no such disk.
-	 */
+	/* The directory that stands for a second disk. It is inside `path`, and
+	 * empty if there is no such disk. */
 	char chunk_dir[144];
 	char chunks_path[160]; /* the directory of its chunk files */
 	struct chunk_cache chunks;
 	struct table synced; /* each file's synced length, by inode */
 	/* Added to the mean duration of disk jobs, to simulate a slow disk. */
 	int64_t slow_ns;
-	/*
-	 * Until this true time, the disk reports less free space than
-	 * storage.reserve.
-	 */
+	/* Until this true time, the disk reports less free space than
+	 * storage.reserve. */
 	int64_t low_until_ns;
 	int64_t full_until_ns; /* until then, no file can grow */
 	/* A smaller size that the disk reports, to test limits; 0 for the usual
@@ -48,15 +43,11 @@ struct volume {
 	uint64_t blocked_index;
 	/* True if storaged has stopped in order since its last start. */
 	bool was_closed;
-	/*
-	 * When a pack (a file of many small chunks) was last compacted; 0 if
-	 * none was.
-	 */
+	/* When a pack (a file of many small chunks) was last compacted; 0 if
+	 * none was. */
 	int64_t compacted_ns;
-	/*
-	 * The true time at which the disk was last wiped or had a chunk
-	 * damaged; 0 if that never happened.
-	 */
+	/* The true time at which the disk was last wiped or had a chunk
+	 * damaged; 0 if that never happened. */
 	int64_t damaged_ns;
 };
 
@@ -67,10 +58,8 @@ void volume_init(struct volume *volume, struct node *node);
  * nothing. */
 void volume_remove_scratch(const char *path);
 
-/*
- * volume_cut_power() loses the unsynced data, and volume_wipe() loses all data.
- * Call them only while the node's storaged is down.
- */
+/* volume_cut_power() loses the unsynced data, and volume_wipe() loses all data.
+ * Call them only while the node's storaged is down. */
 void volume_cut_power(struct volume *volume, struct world *world);
 void volume_wipe(struct volume *volume, struct world *world);
 
@@ -84,46 +73,34 @@ void volume_put_back(struct volume *volume, struct world *world,
 void volume_put_back_part(struct volume *volume, struct world *world,
 			  const char *image, const char *name);
 
-/*
- * Replaces the node's second disk with an empty one that the operator has
- * accepted for use. storaged must be down.
- */
+/* Replaces the node's second disk with an empty one that the operator has
+ * accepted for use. storaged must be down. */
 void volume_replace_chunk_dir(struct volume *volume, struct world *world);
 
-/*
- * Makes an empty directory for a second disk, replacing an earlier one. With
- * is_accepted, it is marked as accepted by the operator.
- */
+/* Makes an empty directory for a second disk, replacing an earlier one. With
+ * is_accepted, it is marked as accepted by the operator. */
 void volume_make_chunk_dir(const char *path, bool is_accepted);
 
-/*
- * Damages stored file data. It changes one byte of a pack (a file of many small
+/* Damages stored file data. It changes one byte of a pack (a file of many small
  * chunks), or damages a chunk file: in its header, in any block, or by
- * truncating it. Returns false if there is no such file.
- */
+ * truncating it. Returns false if there is no such file. */
 bool volume_damage_chunk(struct volume *volume, struct world *world);
 
-/*
- * The functions below do not set damaged_ns, because their caller keeps track
- * of which chunk it damages.
- */
+/* The functions below do not set damaged_ns, because their caller keeps track
+ * of which chunk it damages. */
 
-/*
- * Opens the volume's chunks; storaged must not have them open. Some chunks may
+/* Opens the volume's chunks; storaged must not have them open. Some chunks may
  * still lie in files that were created in advance and have no name yet
  * ("blanks"). These files are synced and named, as when storaged starts.
- * Returns NULL if the disk is empty.
- */
+ * Returns NULL if the disk is empty. */
 struct chunks *volume_open_chunks(struct volume *volume);
 
 /* Open the file of a chunk to read and write. Returns -1 if there is no such
  * file. */
 int volume_open_copy(const struct volume *volume, uint64_t id);
 
-/*
- * Returns where the chunk lies in a file from volume_open_copy(), which may
- * hold many chunks.
- */
+/* Returns where the chunk lies in a file from volume_open_copy(), which may
+ * hold many chunks. */
 struct bundle_slot volume_slot(int fd, uint64_t id);
 
 /* Damage a chunk's file as volume_damage_chunk() does, or delete it. The file
@@ -136,10 +113,8 @@ void volume_delete_copy(struct volume *volume, uint64_t id);
  * happens beyond its end. */
 void volume_damage_byte(int fd, uint64_t offset);
 
-/*
- * Returns true if the bytes of this file before the offset `end` are synced, so
- * that no power cut can lose them.
- */
+/* Returns true if the bytes of this file before the offset `end` are synced, so
+ * that no power cut can lose them. */
 bool volume_is_durable(const struct volume *volume, int fd, uint64_t end);
 
 #endif

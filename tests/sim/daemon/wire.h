@@ -1,5 +1,4 @@
-/*
- * Simulated stream sockets between simulated processes (tasks), beneath the
+/* Simulated stream sockets between simulated processes (tasks), beneath the
  * product's proto/conn.c and proto/links.c. No socket of the kernel is opened,
  * and there is no TLS.
  *
@@ -24,20 +23,16 @@ int wire_connect(struct task *client, uint32_t node, uint32_t uid, bool remote);
  * by now. */
 bool wire_was_accepted(int fd);
 
-/*
- * Returns EV_READ and EV_WRITE for a simulated socket, as poll() would report
- * them now.
- */
+/* Returns EV_READ and EV_WRITE for a simulated socket, as poll() would report
+ * them now. */
 int wire_poll(int fd);
 
 /* The task has died: the kernel closes its sockets. */
 void wire_close_all(struct task *task);
 
-/*
- * Call it when the node has lost power, after wire_close_all(). The bytes that
+/* Call it when the node has lost power, after wire_close_all(). The bytes that
  * it has under way are lost, and its peers learn of that only some seconds
- * later.
- */
+ * later. */
 void wire_cut_power(struct world *world, const struct node *node);
 
 /* Reset one connection between two machines, at one end first. */

@@ -1,8 +1,6 @@
-/*
- * The simulator's coverage counters for the clients that send file operations
+/* The simulator's coverage counters for the clients that send file operations
  * straight to storaged. Each row is X(name, text, essential);
- * tests/sim/coverage.h explains them.
- */
+ * tests/sim/coverage.h explains them. */
 #ifndef RAFTFS_TESTS_SIM_FILES_COUNTERS_H
 #define RAFTFS_TESTS_SIM_FILES_COUNTERS_H
 

@@ -1,5 +1,4 @@
-/*
- * Scripted faults, each aimed at one rule of storaged, with clients of their
+/* Scripted faults, each aimed at one rule of storaged, with clients of their
  * own. Random faults rarely hit these situations. One script runs at a time,
  * while world->faults_on is set. The random faults pause during the first two
  * scripts:

@@ -19,15 +19,11 @@ struct fsclient;
 struct fsclient_plan {
 	uint32_t node; /* the node of the first attempt */
 	bool stays;    /* all attempts go to that node */
-	/*
-	 * True if the client waits for an answer until storaged itself gives
-	 * up.
-	 */
+	/* True if the client waits for an answer until storaged itself gives
+	 * up. */
 	bool is_patient;
-	/*
-	 * Called when the operation has ended. `succeeded` is true if it got an
-	 * answer that is no error.
-	 */
+	/* Called when the operation has ended. `succeeded` is true if it got an
+	 * answer that is no error. */
 	void (*done)(void *ctx, const struct fs_op *op, bool succeeded);
 	void *ctx;
 };

@@ -1,5 +1,4 @@
-/*
- * Silently damages stored file data (chunks) in the scenario `copies`. The
+/* Silently damages stored file data (chunks) in the scenario `copies`. The
  * faults strike chunks in use on any node, while world->faults_on is set and
  * once more at the end of that time. No client reads afterwards, so only the
  * background scrub can find the last faults. The kinds of fault:
@@ -24,17 +23,13 @@ struct fsdecay;
 struct fsdecay *fsdecay_new(struct world *world, struct fsorder *order);
 bool fsdecay_is_busy(const struct fsdecay *decay);
 
-/*
- * Marks these nodes (1 << index) as about to leave the cluster. Most faults
+/* Marks these nodes (1 << index) as about to leave the cluster. Most faults
  * must leave each block of a chunk undamaged on some node. The copies on the
- * marked nodes do not count for that.
- */
+ * marked nodes do not count for that. */
 void fsdecay_set_leaving(struct fsdecay *decay, uint32_t nodes);
 
-/*
- * Returns true if the cluster can do without this node's copy of the chunk: the
- * other members have each of its blocks, or the chunk is lost anyway.
- */
+/* Returns true if the cluster can do without this node's copy of the chunk: the
+ * other members have each of its blocks, or the chunk is lost anyway. */
 bool fsdecay_can_spare(struct fsdecay *decay, const struct node *node,
 		       const struct fschunk *chunk);
 

@@ -1,5 +1,4 @@
-/*
- * Injects faults of the nodes' second disks for file data
+/* Injects faults of the nodes' second disks for file data
  * (daemon/second_disk.h), among the other random faults. One more such fault
  * follows in a healthy cluster, where each step has a known result:
  *
@@ -21,10 +20,8 @@ struct fsdisks *fsdisks_new(struct world *world, struct fsorder *order);
 /* Ends the random faults. */
 void fsdisks_calm(struct fsdisks *disks);
 
-/*
- * Advances the final, scripted disk fault. Poll it once all data nodes have all
- * chunks. Returns true when that fault is over.
- */
+/* Advances the final, scripted disk fault. Poll it once all data nodes have all
+ * chunks. Returns true when that fault is over. */
 bool fsdisks_advance(struct fsdisks *disks);
 
 #endif

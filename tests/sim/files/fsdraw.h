@@ -12,22 +12,16 @@
 
 #define FSDRAW_WHOLE (1u << 20) /* a length that reads all of any file */
 
-/*
- * Draws an operation that changes the tree. Its data is valid for the rest of
- * the run.
- */
+/* Draws an operation that changes the tree. Its data is valid for the rest of
+ * the run. */
 struct fs_op fsdraw_change(struct world *world, const struct fs_tree *tree);
 
-/*
- * Draws an FS_PUT that is too large for a log entry, so that its data goes to
- * the nodes as a chunk first.
- */
+/* Draws an FS_PUT that is too large for a log entry, so that its data goes to
+ * the nodes as a chunk first. */
 struct fs_op fsdraw_upload(struct world *world, const struct fs_tree *tree);
 
-/*
- * Draws an FS_PUT with `bytes` random bytes of data. The caller may change
- * them.
- */
+/* Draws an FS_PUT with `bytes` random bytes of data. The caller may change
+ * them. */
 struct fs_op fsdraw_put(struct world *world, const struct fs_tree *tree,
 			size_t bytes);
 

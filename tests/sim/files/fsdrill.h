@@ -1,18 +1,14 @@
-/*
- * Runs a "drill": a list of scripted steps after the random faults, with a
+/* Runs a "drill": a list of scripted steps after the random faults, with a
  * client of its own. Nothing else goes wrong then, so each step must reach its
- * result within 45 s.
- */
+ * result within 45 s. */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSDRILL_H
 #define RAFTFS_TESTS_SIM_FILES_FSDRILL_H
 
 #include "tests/sim/files/fsclient.h"
 
 struct fsdrill_step {
-	/*
-	 * The name of the invariant that is violated if the step does not end
-	 * in time; NULL ends the list of steps.
-	 */
+	/* The name of the invariant that is violated if the step does not end
+	 * in time; NULL ends the list of steps. */
 	const char *name;
 	void (*act)(void *ctx); /* may be NULL */
 	bool (*is_done)(void *ctx);
@@ -35,10 +31,8 @@ struct fsdrill {
 void fsdrill_init(struct fsdrill *drill, struct fsorder *order,
 		  const char *name);
 
-/*
- * Advances through `steps`. Poll it until it returns true: all steps are then
- * done.
- */
+/* Advances through `steps`. Poll it until it returns true: all steps are then
+ * done. */
 bool fsdrill_advance(struct fsdrill *drill, const struct fsdrill_step *steps,
 		     void *ctx);
 

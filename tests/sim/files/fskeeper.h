@@ -1,5 +1,4 @@
-/*
- * Tests the removal of a keep-all node, which keeps its copies even if the
+/* Tests the removal of a keep-all node, which keeps its copies even if the
  * object store has the data. After the random faults, the bucket vanishes for a
  * while. The operator then asks to remove or replace such a node, which may be
  * switched off. The steps:
@@ -17,15 +16,12 @@ struct fskeeper;
 
 struct fskeeper *fskeeper_new(struct fsorder *order);
 
-/*
- * Runs the next step of the test; call it repeatedly after the random faults
+/* Runs the next step of the test; call it repeatedly after the random faults
  * have ended. The test begins once the keep-all nodes have all chunks. A
- * keep-all node keeps its copies even of data that is in the object store.
- */
+ * keep-all node keeps its copies even of data that is in the object store. */
 void fskeeper_advance(struct fskeeper *keeper);
 
-/*
- * Returns true when the script has ended, and the bucket and the node are back.
+/* Returns true when the script has ended, and the bucket and the node are back.
  */
 bool fskeeper_is_done(const struct fskeeper *keeper);
 

@@ -31,11 +31,9 @@ struct node *fsmembers_draw(struct world *world, const struct node *except);
 void fsmembers_switch_off(struct node *node);
 void fsmembers_switch_on(struct node *node);
 
-/*
- * fsmembers_ask_judge() asks the storaged of `judge` whether `leaver` can be
+/* fsmembers_ask_judge() asks the storaged of `judge` whether `leaver` can be
  * removed without losing data. fsmembers_verdict() returns the answer
- * (storaged/copies/removal.h). That storaged must be running.
- */
+ * (storaged/copies/removal.h). That storaged must be running. */
 void fsmembers_ask_judge(const struct node *judge, const struct node *leaver,
 			 bool is_replaced);
 enum copy_count_verdict fsmembers_verdict(const struct node *judge,

@@ -35,31 +35,22 @@ enum fs_kind {
 	FS_TRUNCATE,   /* [ino length] */
 	FS_PUNCH,      /* [ino offset length] */
 	FS_COPY,       /* [ino offset length other other_offset] */
-	/*
-	 * Makes `name` in the directory `ino` a copy of `other`, a file in a
-	 * snapshot. [ino name other]
-	 */
+	/* Makes `name` in the directory `ino` a copy of `other`, a file in a
+	 * snapshot. [ino name other] */
 	FS_CLONE,
 	FS_SNAPSHOT,	    /* [name] */
 	FS_REMOVE_SNAPSHOT, /* [name] */
-	/*
-	 * Saves the tree for a later undo. [length: how long to keep it, in ns]
+	/* Saves the tree for a later undo. [length: how long to keep it, in ns]
 	 */
 	FS_UNDO_POINT,
-	/*
-	 * Sets for how long past states are kept. [length: that time, offset:
-	 * the time between two states]
-	 */
+	/* Sets for how long past states are kept. [length: that time, offset:
+	 * the time between two states] */
 	FS_SET_WINDOW,
-	/*
-	 * Like FS_SET_WINDOW, but sets the default, which applies until an
-	 * administrator sets a value. [length offset]
-	 */
+	/* Like FS_SET_WINDOW, but sets the default, which applies until an
+	 * administrator sets a value. [length offset] */
 	FS_DEFAULT_WINDOW,
-	/*
-	 * The following operations only read. Their ino may name an inode in a
-	 * snapshot (common/pastino.h).
-	 */
+	/* The following operations only read. Their ino may name an inode in a
+	 * snapshot (common/pastino.h). */
 	FS_LOOKUP,	  /* [ino name] */
 	FS_GETATTR,	  /* [ino] */
 	FS_READDIR,	  /* [ino] */
@@ -74,8 +65,7 @@ struct fs_op {
 	uint32_t name, other_name;
 	uint32_t flags;
 	uint64_t offset, other_offset, length;
-	/*
-	 * The bytes to write. Never empty in an operation that uses this field.
+	/* The bytes to write. Never empty in an operation that uses this field.
 	 */
 	struct bytes data;
 };
@@ -126,11 +116,9 @@ const struct fs_tree *fsmodel_empty(void);
 /* Returns NULL if there is no such inode. */
 const struct fs_inode *fsmodel_find(const struct fs_tree *tree, uint64_t ino);
 
-/*
- * Returns the tree after a change. The real file system chooses the number of a
+/* Returns the tree after a change. The real file system chooses the number of a
  * new inode, the tag of a new snapshot, and how many bytes a copy does at once.
- * The caller passes the chosen value as `number`.
- */
+ * The caller passes the chosen value as `number`. */
 const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 				     const struct fs_op *op, uint64_t number,
 				     struct fs_answer *answer);

@@ -34,30 +34,23 @@ struct fsorder;
 struct fs_call {
 	struct fs_op op;
 	uint64_t session, seq; /* used only for a change */
-	/*
-	 * The oldest version of the tree that the operation may see. Each
-	 * change makes the next version.
-	 */
+	/* The oldest version of the tree that the operation may see. Each
+	 * change makes the next version. */
 	uint32_t floor;
 	bool refused;
-	/*
-	 * The log index at which the change took effect; 0 if it has not yet.
+	/* The log index at which the change took effect; 0 if it has not yet.
 	 */
 	uint64_t index;
 	uint32_t version; /* the version of the tree that it made */
 	struct fs_answer expected;
 };
 
-/*
- * Makes the linearizability checker. It tells `chunks` which chunks the log
- * begins to use and frees.
- */
+/* Makes the linearizability checker. It tells `chunks` which chunks the log
+ * begins to use and frees. */
 struct fsorder *fsorder_new(struct world *world, struct fschunks *chunks);
 
-/*
- * Applies the log up to its last committed entry, and returns the model's tree
- * at that entry.
- */
+/* Applies the log up to its last committed entry, and returns the model's tree
+ * at that entry. */
 const struct fs_tree *fsorder_present(struct fsorder *order);
 
 /* Read the state after the last committed entry. */
@@ -68,32 +61,24 @@ struct world *fsorder_world(const struct fsorder *order);
 /* Returns the checker of chunks, brought up to the last committed entry. */
 struct fschunks *fsorder_chunks(struct fsorder *order);
 
-/*
- * Records the start of a client's operation; call it before the first attempt.
- * The result is valid for the rest of the run.
- */
+/* Records the start of a client's operation; call it before the first attempt.
+ * The result is valid for the rest of the run. */
 struct fs_call *fsorder_begin(struct fsorder *order, const struct fs_op *op,
 			      uint64_t session, uint64_t seq);
 
-/*
- * Checks a node's answer to the operation against the model. raft_index is the
- * log index in the reply.
- */
+/* Checks a node's answer to the operation against the model. raft_index is the
+ * log index in the reply. */
 void fsorder_answered(struct fsorder *order, struct fs_call *call,
 		      uint32_t node, const struct fs_answer *answer,
 		      uint64_t raft_index);
 
-/*
- * Records that all attempts of a change were answered "did not happen", the
- * last one with err. With `final`, no further attempt follows.
- */
+/* Records that all attempts of a change were answered "did not happen", the
+ * last one with err. With `final`, no further attempt follows. */
 void fsorder_refused(struct fsorder *order, struct fs_call *call, uint32_t node,
 		     enum rfs_err err, bool final);
 
-/*
- * Checks that the session in a node's answer to OPEN_SESSION is a new one. The
- * log was committed up to after_index when the request was sent.
- */
+/* Checks that the session in a node's answer to OPEN_SESSION is a new one. The
+ * log was committed up to after_index when the request was sent. */
 void fsorder_session(struct fsorder *order, uint32_t node, uint64_t session,
 		     uint64_t after_index);
 

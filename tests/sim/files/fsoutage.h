@@ -1,5 +1,4 @@
-/*
- * A scripted outage after the random faults, which tests witnesses. A witness
+/* A scripted outage after the random faults, which tests witnesses. A witness
  * is a node that keeps only the data that a data node lacks. An "excused"
  * witness counts towards a majority without keeping a copy. The outage runs if
  * there is a witness and a node can be spared. It has these steps (fsdrill.h):
@@ -25,10 +24,8 @@ struct fsoutage;
 
 struct fsoutage *fsoutage_new(struct fsorder *order);
 
-/*
- * Advances the scripted outage. Poll it once all data nodes have all chunks.
- * Returns true when the outage is over.
- */
+/* Advances the scripted outage. Poll it once all data nodes have all chunks.
+ * Returns true when the outage is over. */
 bool fsoutage_advance(struct fsoutage *outage);
 
 #endif

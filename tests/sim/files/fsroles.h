@@ -1,5 +1,4 @@
-/*
- * The simulated operator, the faults and the invariants for the option --roles.
+/* The simulated operator, the faults and the invariants for the option --roles.
  * The operator changes roles, and excuses witnesses from keeping copies. Data
  * nodes lose power in turn. Meanwhile the witnesses, which keep what a data
  * node lacks, fill up. The invariants:
@@ -16,17 +15,14 @@
 
 #include "tests/sim/files/fsmembers.h"
 
-/*
- * Starts the simulated operator who changes roles. `members` is the operator
+/* Starts the simulated operator who changes roles. `members` is the operator
  * who adds and removes nodes (fsmembers.h), or NULL if that one does not run.
  */
 void fsroles_start(struct world *world, struct fsorder *order,
 		   const struct fsmembers *members);
 
-/*
- * Checks that witnesses have dropped the chunks that they need not keep. Call
- * it after the last fschunks_inspect().
- */
+/* Checks that witnesses have dropped the chunks that they need not keep. Call
+ * it after the last fschunks_inspect(). */
 void fsroles_finish(struct world *world, struct fschunks *chunks);
 
 #endif

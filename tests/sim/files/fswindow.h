@@ -1,5 +1,4 @@
-/*
- * Tests the default "window", the period for which the cluster keeps past
+/* Tests the default "window", the period for which the cluster keeps past
  * states of the tree. It runs in half of the seeds of the scenario `files`.
  * Users turn the window on and off among the random faults, while some disks
  * are small and others fill. These scripted steps follow in a healthy cluster:
@@ -21,17 +20,13 @@ struct fswindow;
 
 struct fswindow *fswindow_new(struct fsorder *order);
 
-/*
- * Draws an operation that sets the "window", the period for which past states
+/* Draws an operation that sets the "window", the period for which past states
  * of the tree are kept. It sets an administrator's value, the default, or no
- * window.
- */
+ * window. */
 struct fs_op fswindow_draw(struct world *world);
 
-/*
- * Advances the scripted checks of the window. Poll it after the random faults.
- * Returns true when they are over.
- */
+/* Advances the scripted checks of the window. Poll it after the random faults.
+ * Returns true when they are over. */
 bool fswindow_advance(struct fswindow *window);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * Converts the operations and answers of the file system model (fsmodel.h) to
- * and from protocol messages, and to text.
- */
+/* Converts the operations and answers of the file system model (fsmodel.h) to
+ * and from protocol messages, and to text. */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSWIRE_H
 #define RAFTFS_TESTS_SIM_FILES_FSWIRE_H
 
@@ -23,11 +21,9 @@ struct bytes fswire_name(uint32_t name);
 
 void fswire_encode(const struct fs_op *op, struct fswire_request *request);
 
-/*
- * Converts the reply to `op` into the model's form. The answer's data is
+/* Converts the reply to `op` into the model's form. The answer's data is
  * borrowed from the reply. A malformed reply gives the error VERSION, which the
- * model never answers.
- */
+ * model never answers. */
 struct fs_answer fswire_decode(const struct fs_op *op,
 			       const DistributedFs__FileReply *reply);
 

@@ -63,10 +63,8 @@ void model_free(struct model *model);
  * next call. Pass no further line after a broken rule. */
 const char *model_line(struct model *model, char *line);
 
-/*
- * How many events of each kind the model has checked. The counts are only for
- * display.
- */
+/* How many events of each kind the model has checked. The counts are only for
+ * display. */
 struct model_counts {
 	uint64_t lines, votes, leaders, appends, commits, waits_skipped;
 	uint64_t settings, lease_reads, inherited_reads, reader_reads, points,

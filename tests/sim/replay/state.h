@@ -1,7 +1,5 @@
-/*
- * What the trace checker (model.h) remembers of a run. Only the files of this
- * folder use it.
- */
+/* What the trace checker (model.h) remembers of a run. Only the files of this
+ * folder use it. */
 #ifndef RAFTFS_TESTS_SIM_REPLAY_STATE_H
 #define RAFTFS_TESTS_SIM_REPLAY_STATE_H
 
@@ -38,15 +36,11 @@ struct entry {
 	int64_t made_ns; /* true time */
 	enum kind kind;
 	uint32_t key, identity, sequence;
-	/*
-	 * For KIND_CONFIG: the new voters, and in a joint membership the old
-	 * ones. Each set has a bit for each node id.
-	 */
+	/* For KIND_CONFIG: the new voters, and in a joint membership the old
+	 * ones. Each set has a bit for each node id. */
 	uint32_t voters, before;
-	/*
-	 * Only for KIND_SETTING, an entry that changes the lease duration: the
-	 * longest duration of any earlier lease that may still be running.
-	 */
+	/* Only for KIND_SETTING, an entry that changes the lease duration: the
+	 * longest duration of any earlier lease that may still be running. */
 	int64_t past_ns;
 	/* D, the lease duration that the log sets up to and including this
 	 * entry. */
@@ -67,19 +61,14 @@ struct term {
 	struct renewal renewed;
 	uint32_t leader;
 	bool dead;	       /* the leader's raftd has died since */
-	/*
-	 * True once the leader has committed an entry, and so has ended its
-	 * wait for the leases of earlier leaders (G2).
-	 */
+	/* True once the leader has committed an entry, and so has ended its
+	 * wait for the leases of earlier leaders (G2). */
 	bool settled;
-	/*
-	 * The term of the previous leader, if this leader did not wait for that
+	/* The term of the previous leader, if this leader did not wait for that
 	 * leader's lease to end; otherwise 0. No term between that term and
-	 * this one may have a leader.
-	 */
+	 * this one may have a leader. */
 	uint64_t skipped_from;
-	/*
-	 * The index of the last entry in the leader's log when it was elected.
+	/* The index of the last entry in the leader's log when it was elected.
 	 */
 	uint64_t inherited;
 	bool anchored;
@@ -106,14 +95,11 @@ struct node {
 	/* The index of the newest membership in its log, or 0. */
 	uint64_t config;
 	uint64_t commit;
-	/*
-	 * Only for a node whose log was damaged: the terms that its entries had
-	 * before the damage, by log index.
-	 */
+	/* Only for a node whose log was damaged: the terms that its entries had
+	 * before the damage, by log index. */
 	uint64_t *acked;
 	uint64_t acked_last; /* last index of `acked`; 0 if undamaged */
-	/*
-	 * True if it has lost its disk, and has not been allowed to vote again.
+	/* True if it has lost its disk, and has not been allowed to vote again.
 	 */
 	bool wiped;
 };
@@ -123,11 +109,9 @@ struct operation {
 	bool put;
 	uint64_t id;
 	uint32_t key;
-	/*
-	 * A lower limit for the log position that this operation may write or
+	/* A lower limit for the log position that this operation may write or
 	 * read. It is the greatest position among the operations on this key
-	 * that had finished when this one began.
-	 */
+	 * that had finished when this one began. */
 	uint64_t floor;
 };
 
@@ -183,10 +167,8 @@ struct model {
 	uint64_t renewal_next;
 
 	struct operation operations[OPERATIONS_MAX];
-	/*
-	 * For each key, the greatest log position that a finished operation has
-	 * written or read.
-	 */
+	/* For each key, the greatest log position that a finished operation has
+	 * written or read. */
 	uint64_t ended[KEYS_MAX];
 	uint32_t sequences[IDENTITIES_MAX];
 	struct place *places;
@@ -223,10 +205,8 @@ void on_commit(struct model *model, struct line *line);
 
 /* configs.c */
 struct config {
-	/*
-	 * The log index of the membership's entry; 0 for the first membership,
-	 * which the trace's `cluster` line gives.
-	 */
+	/* The log index of the membership's entry; 0 for the first membership,
+	 * which the trace's `cluster` line gives. */
 	uint64_t index;
 	uint32_t voters, before;
 };

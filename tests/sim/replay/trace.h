@@ -1,5 +1,4 @@
-/*
- * The format of the file that `raftfs-sim --trace FILE` writes. It has all
+/* The format of the file that `raftfs-sim --trace FILE` writes. It has all
  * that can be observed of one run, as text with one event on each line, in the
  * order of time:
  *

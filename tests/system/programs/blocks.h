@@ -1,5 +1,4 @@
-/*
- * Helps tests to put files into different blocks of 1,024 inode numbers. The
+/* Helps tests to put files into different blocks of 1,024 inode numbers. The
  * cluster takes back (recalls) a mount's right to cache inodes for a whole
  * block at once. So files that are to be recalled one by one need a block each.
  */
@@ -25,11 +24,9 @@ static inline uint64_t blocks_commit(struct raftfs *fs, struct call *call)
 	return index;
 }
 
-/*
- * Uses up a block of inode numbers in three commits. It takes a delegation (the
+/* Uses up a block of inode numbers in three commits. It takes a delegation (the
  * exclusive right to change a directory) of an empty directory, reserves the
- * numbers for it, and returns the delegation.
- */
+ * numbers for it, and returns the delegation. */
 static inline bool blocks_skip(struct raftfs *fs, uint64_t empty_dir)
 {
 	struct call call;

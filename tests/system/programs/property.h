@@ -13,11 +13,9 @@
 
 struct property {
 	const char *sentence;
-	/*
-	 * Returns true if the property holds. It runs in an empty working
+	/* Returns true if the property holds. It runs in an empty working
 	 * directory. `there` is the path of the same directory through another
-	 * node.
-	 */
+	 * node. */
 	bool (*holds)(const char *there);
 };
 
@@ -49,10 +47,8 @@ static inline int properties_check(const struct property *properties,
 	return broken > 0;
 }
 
-/*
- * If the mount has the option attr_timeout (set by modes.sh), waits until the
- * kernel's cached attributes have expired.
- */
+/* If the mount has the option attr_timeout (set by modes.sh), waits until the
+ * kernel's cached attributes have expired. */
 static inline void outwait_kernel(void)
 {
 	const char *mode = getenv("MOUNT_MODE");

@@ -1,5 +1,4 @@
-/*
- * The test cases ("subjects") of lookers.c, which changes something through one
+/* The test cases ("subjects") of lookers.c, which changes something through one
  * mount and reads it through another. Each subject has a directory of its own,
  * and counts its changes there: change() stores the next number, and look()
  * reads it back by one kind of system call.
@@ -42,16 +41,12 @@ struct view {
 struct subject {
 	const char *name;
 	bool (*change)(const struct view *view, long number);
-	/*
-	 * Reads back the number that change() has stored, modulo `period`.
-	 * Returns -1 with errno set on an error.
-	 */
+	/* Reads back the number that change() has stored, modulo `period`.
+	 * Returns -1 with errno set on an error. */
 	long (*look)(const struct view *view);
 	long period;
-	/*
-	 * The path that the test expects in the kernel's cache before a change.
-	 * Otherwise the test could not find a stale answer.
-	 */
+	/* The path that the test expects in the kernel's cache before a change.
+	 * Otherwise the test could not find a stale answer. */
 	const char *lent;
 	int count_flags; /* open flags for keeping "count" open, or CLOSED */
 };
@@ -168,10 +163,8 @@ static bool bar_by_mode(const struct view *view, long number)
 	return fchmodat(view->dir, "d", number % 2 ? 0700 : 0755, 0) == 0;
 }
 
-/*
- * Denies the user STRANGER access to "d" for an odd number, and allows it for
- * an even one. The mode stays 0755, so only the ACL tells the difference.
- */
+/* Denies the user STRANGER access to "d" for an odd number, and allows it for
+ * an even one. The mode stays 0755, so only the ACL tells the difference. */
 static bool bar_by_acl(const struct view *view, long number)
 {
 	const struct {
@@ -262,10 +255,8 @@ static long open_and_read(const struct view *view)
 	return closed_well(fd, true) ? number : -1;
 }
 
-/*
- * Reads the number from the mapping by a system call, because a plain load
- * would raise SIGBUS once the mount is dead.
- */
+/* Reads the number from the mapping by a system call, because a plain load
+ * would raise SIGBUS once the mount is dead. */
 static long read_mapping(const struct view *view)
 {
 	long number = 0;
@@ -312,10 +303,8 @@ static long is_listed(const struct view *view)
 	return is_in_listing(view->dir, ".", "new");
 }
 
-/*
- * Lists "d" and then gets the size of "d/f", as `ls -l` does. The attributes
- * may then come with the listing.
- */
+/* Lists "d" and then gets the size of "d/f", as `ls -l` does. The attributes
+ * may then come with the listing. */
 static long listed_size(const struct view *view)
 {
 	return is_in_listing(view->dir, "d", "f") == 1 ? size_below(view) : -1;
@@ -330,10 +319,8 @@ static long link_target(const struct view *view)
 	return atol(target);
 }
 
-/*
- * Returns 1 if the user STRANGER gets EACCES for "d/f", 0 if the stat succeeds,
- * and -1 for another error. setfsuid() affects only this thread.
- */
+/* Returns 1 if the user STRANGER gets EACCES for "d/f", 0 if the stat succeeds,
+ * and -1 for another error. setfsuid() affects only this thread. */
 static long is_stranger_barred(const struct view *view)
 {
 	long barred;

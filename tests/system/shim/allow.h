@@ -1,8 +1,6 @@
-/*
- * Lets a preloaded test library (a shim) open its files and make its system
+/* Lets a preloaded test library (a shim) open its files and make its system
  * calls inside a daemon's sandbox. Call these functions from constructors,
- * which run before the daemon reads the exceptions from RAFTFS_ALLOW.
- */
+ * which run before the daemon reads the exceptions from RAFTFS_ALLOW. */
 #ifndef RAFTFS_TESTS_SYSTEM_SHIM_ALLOW_H
 #define RAFTFS_TESTS_SYSTEM_SHIM_ALLOW_H
 

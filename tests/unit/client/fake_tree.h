@@ -1,8 +1,6 @@
-/*
- * A small file tree that answers the requests of fake_server.h: enough of
+/* A small file tree that answers the requests of fake_server.h: enough of
  * storaged for paths, data and directories. It counts the requests, and can
- * refuse writes.
- */
+ * refuse writes. */
 #ifndef RAFTFS_TESTS_UNIT_CLIENT_FAKE_TREE_H
 #define RAFTFS_TESTS_UNIT_CLIENT_FAKE_TREE_H
 
@@ -28,11 +26,9 @@ struct tree_inode {
 	int64_t mtime_ns;
 };
 
-/*
- * A deposit: file data that the client has sent ahead, for a later WRITE to
+/* A deposit: file data that the client has sent ahead, for a later WRITE to
  * refer to. The client gets the deposit's number, counted from 1, as its
- * receipt.
- */
+ * receipt. */
 struct tree_stored {
 	uint8_t *data;
 	size_t bytes;
@@ -47,11 +43,9 @@ struct tree {
 	_Atomic int pins; /* number of OPENs minus RELEASEs */
 	_Atomic int setattrs;
 	_Atomic int requests;
-	/*
-	 * If set, writes with the flag may_wait get no answer. When the client
+	/* If set, writes with the flag may_wait get no answer. When the client
 	 * then sends a request with awaits_streams, the server hangs up, so the
-	 * client sends the writes again.
-	 */
+	 * client sends the writes again. */
 	_Atomic bool holds_streams;
 	_Atomic uint32_t held_count;
 	_Atomic uint32_t refuse_writes; /* the error for writes, or 0 */
@@ -72,16 +66,12 @@ struct tree {
 	_Atomic int torn;
 	struct tree_stored stored[TREE_STORED];
 	uint16_t stored_count;
-	/*
-	 * If set, data that is sent ahead of its WRITE is refused, as by an
-	 * older node.
-	 */
+	/* If set, data that is sent ahead of its WRITE is refused, as by an
+	 * older node. */
 	_Atomic bool cannot_deposit;
-	/*
-	 * The number of coming writes that fail with NOT_STORED, as if the
+	/* The number of coming writes that fail with NOT_STORED, as if the
 	 * server had lost their data. It applies only to writes whose data was
-	 * sent ahead.
-	 */
+	 * sent ahead. */
 	_Atomic int forget_stored;
 };
 

@@ -21,10 +21,8 @@ static inline void vmclock_put(off_t offset, uint32_t value)
 	      sizeof(value));
 }
 
-/*
- * Returns the path of the fake VMClock device, and makes it at the first call.
- * Nobody watches it yet, and its disruption marker is 0.
- */
+/* Returns the path of the fake VMClock device, and makes it at the first call.
+ * Nobody watches it yet, and its disruption marker is 0. */
 static inline const char *make_vmclock(void)
 {
 	static char path[32];

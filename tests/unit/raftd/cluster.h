@@ -31,13 +31,10 @@ struct cluster;
 
 struct cluster_options {
 	uint32_t node_count;
-	/*
-	 * The shortest election timeout; 0 means 100 ms. Heartbeats are at
-	 * least 20 ms apart.
-	 */
+	/* The shortest election timeout; 0 means 100 ms. Heartbeats are at
+	 * least 20 ms apart. */
 	int64_t election_timeout_ns;
-	/*
-	 * The longest election timeout; 0 means equal to election_timeout_ns.
+	/* The longest election timeout; 0 means equal to election_timeout_ns.
 	 */
 	int64_t election_timeout_max_ns;
 	int64_t heartbeat_idle_ns;
@@ -51,10 +48,8 @@ struct cluster_options {
 	uint32_t max_rate_ppb;
 };
 
-/*
- * Makes the cluster. Like all functions here, it aborts if memory runs out. The
- * election timeout of node 1 passes first, then that of node 2, and so on.
- */
+/* Makes the cluster. Like all functions here, it aborts if memory runs out. The
+ * election timeout of node 1 passes first, then that of node 2, and so on. */
 struct cluster *cluster_create(const struct cluster_options *options);
 void cluster_destroy(struct cluster *cluster);
 
@@ -65,68 +60,49 @@ void cluster_settle(struct cluster *cluster);
 void cluster_propose(struct cluster *cluster, uint32_t node, const char *text);
 void cluster_read(struct cluster *cluster, uint32_t node);
 void cluster_needed(struct cluster *cluster, uint32_t node);
-/*
- * Adds a line to the output of cluster_take_lines(). It says what storaged sees
- * on the page that this node's raftd publishes in shared memory.
- */
+/* Adds a line to the output of cluster_take_lines(). It says what storaged sees
+ * on the page that this node's raftd publishes in shared memory. */
 void cluster_page(struct cluster *cluster, uint32_t node);
 void cluster_peer_lost(struct cluster *cluster, uint32_t node, uint32_t peer);
-/*
- * Simulates the supervisor of `peer` after its raftd has died. It revokes the
- * lease that raftd has published, and tells `node` of the death.
- */
+/* Simulates the supervisor of `peer` after its raftd has died. It revokes the
+ * lease that raftd has published, and tells `node` of the death. */
 void cluster_death(struct cluster *cluster, uint32_t node, uint32_t peer);
-/*
- * Sends `node` a notice that `peer` died as leader of term_led, authenticated
- * as coming from `peer`. The notice need not be true.
- */
+/* Sends `node` a notice that `peer` died as leader of term_led, authenticated
+ * as coming from `peer`. The notice need not be true. */
 void cluster_notice(struct cluster *cluster, uint32_t node, uint32_t peer,
 		    uint64_t term_led);
 /* Gives the node a measured round-trip time to each of its peers. */
 void cluster_rtt(struct cluster *cluster, uint32_t node,
 		 enum raft_rtt_from from, int64_t rtt_ns);
-/*
- * Sets the round-trip time that the clock daemons of all nodes report from now
- * on.
- */
+/* Sets the round-trip time that the clock daemons of all nodes report from now
+ * on. */
 void cluster_exchange(struct cluster *cluster, int64_t rtt_ns);
-/*
- * From now on, cluster_slow() adds more_ns to the delay of each message.
+/* From now on, cluster_slow() adds more_ns to the delay of each message.
  * cluster_blur() widens the node's interval for the cluster's time by more_ns.
  */
 void cluster_slow(struct cluster *cluster, int64_t more_ns);
 void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns);
-/*
- * Makes the link to the node slow: from now on, each log entry for it occupies
- * the link for entry_ns. The link begins idle.
- */
+/* Makes the link to the node slow: from now on, each log entry for it occupies
+ * the link for entry_ns. The link begins idle. */
 void cluster_thin(struct cluster *cluster, uint32_t node, int64_t entry_ns);
-/*
- * Makes the node act like an earlier release, which neither sends nor reads the
+/* Makes the node act like an earlier release, which neither sends nor reads the
  * message fields for adaptive heartbeats (heartbeat.h) and lease renewals
- * (renewal.h).
- */
+ * (renewal.h). */
 void cluster_earlier(struct cluster *cluster, uint32_t node);
 /* From now on, the node's disk needs sync_ns to make an entry durable. */
 void cluster_disk(struct cluster *cluster, uint32_t node, int64_t sync_ns);
-/*
- * Makes the node's reading of the cluster's time wrong by wrong_ns, without
- * widening its error bound.
- */
+/* Makes the node's reading of the cluster's time wrong by wrong_ns, without
+ * widening its error bound. */
 void cluster_wrong_clock(struct cluster *cluster, uint32_t node,
 			 int64_t wrong_ns);
-/*
- * Tells the node's Raft core why the node is unfit to lead. `unfit` has
- * RAFT_UNFIT_* flags.
- */
+/* Tells the node's Raft core why the node is unfit to lead. `unfit` has
+ * RAFT_UNFIT_* flags. */
 void cluster_host(struct cluster *cluster, uint32_t node, uint32_t unfit);
 void cluster_transfer(struct cluster *cluster, uint32_t node, uint32_t to);
 void cluster_force_transfer(struct cluster *cluster, uint32_t node,
 			    uint32_t to);
-/*
- * Simulates an operator who rescues the cluster on this node, by declaring all
- * other nodes lost (RAFT_EV_RESCUE).
- */
+/* Simulates an operator who rescues the cluster on this node, by declaring all
+ * other nodes lost (RAFT_EV_RESCUE). */
 void cluster_rescue(struct cluster *cluster, uint32_t node);
 void cluster_filling(struct cluster *cluster, uint32_t node, bool filling);
 void cluster_snapshot(struct cluster *cluster, uint32_t node);
@@ -148,10 +124,8 @@ void cluster_rot(struct cluster *cluster, uint32_t node, uint64_t after);
  * file. */
 void cluster_image(struct cluster *cluster, uint32_t node);
 void cluster_restore(struct cluster *cluster, uint32_t node, bool forks);
-/*
- * Empties the disk of a crashed node that was one of the cluster's first
- * members.
- */
+/* Empties the disk of a crashed node that was one of the cluster's first
+ * members. */
 void cluster_wipe(struct cluster *cluster, uint32_t node);
 void cluster_restart(struct cluster *cluster, uint32_t node);
 void cluster_link(struct cluster *cluster, uint32_t from, uint32_t to, bool up);
@@ -186,10 +160,8 @@ uint64_t cluster_messages(const struct cluster *cluster);
 uint64_t cluster_lazy_messages(const struct cluster *cluster);
 uint64_t cluster_entries_sent(const struct cluster *cluster);
 
-/*
- * Returns the text lines about the cores' decisions since the last call. The
- * caller frees the result.
- */
+/* Returns the text lines about the cores' decisions since the last call. The
+ * caller frees the result. */
 char *cluster_take_lines(struct cluster *cluster);
 
 #endif

@@ -15,10 +15,8 @@
 
 extern const char *const drawn_names[DRAWN_NAMES];
 
-/*
- * The number of names in drawn_privileges, the extended attributes that drawn
- * SET_ACL commands set.
- */
+/* The number of names in drawn_privileges, the extended attributes that drawn
+ * SET_ACL commands set. */
 #define DRAWN_PRIVILEGES 3u
 extern const char *const drawn_privileges[DRAWN_PRIVILEGES];
 
@@ -29,10 +27,8 @@ struct drawn {
 	uint64_t session;
 };
 
-/*
- * Draws a well-formed command, which may or may not succeed, and encodes it
- * into `image`. Returns the length.
- */
+/* Draws a well-formed command, which may or may not succeed, and encodes it
+ * into `image`. Returns the length. */
 size_t drawn_command(struct drawn *drawn, uint8_t image[DRAWN_IMAGE_BYTES]);
 
 /* Writes the answer that a client would get to the query, as text. */

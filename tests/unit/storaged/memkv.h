@@ -16,10 +16,8 @@
 struct memkv;
 
 struct memkv *memkv_new(void);
-/*
- * Like memkv_new(), but faster, for the simulator. This table returns no copies
- * of keys and values, and cannot abort a transaction.
- */
+/* Like memkv_new(), but faster, for the simulator. This table returns no copies
+ * of keys and values, and cannot abort a transaction. */
 struct memkv *memkv_new_plain(void);
 void memkv_free(struct memkv *memkv);
 

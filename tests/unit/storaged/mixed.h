@@ -1,9 +1,7 @@
-/*
- * Applies random commands of every kind (op) to the state machine, from several
+/* Applies random commands of every kind (op) to the state machine, from several
  * sessions. The commands mostly name existing inodes, directory delegations,
  * locks, past states of the tree, and chunks. Some commands are applied twice,
- * or late. Most seeds leave some ops out, so that the others get further.
- */
+ * or late. Most seeds leave some ops out, so that the others get further. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_MIXED_H
 #define RAFTFS_TESTS_UNIT_STORAGED_MIXED_H
 
@@ -27,10 +25,8 @@ struct mixed_counts {
 struct mixed_client {
 	uint64_t session;
 	uint64_t hold;
-	/*
-	 * The next inode number that is reserved for `hold`, the session's
-	 * directory delegation.
-	 */
+	/* The next inode number that is reserved for `hold`, the session's
+	 * directory delegation. */
 	uint64_t next_ino;
 };
 
@@ -67,26 +63,20 @@ void mixed_free(struct mixed *m);
 /* Draws and applies one log entry, or a few. */
 void mixed_step(struct mixed *m);
 
-/*
- * Loads an inode of the present tree, or of a past state of it. Returns false
- * if there is no such inode.
- */
+/* Loads an inode of the present tree, or of a past state of it. Returns false
+ * if there is no such inode. */
 bool mixed_load(struct mixed *m, uint64_t ino, struct inode *inode);
 
 /* Replaces *inode with the next inode by number. Returns false at the end. */
 bool mixed_next_inode(struct mixed *m, struct inode *inode);
 
-/*
- * Returns the number that this inode has in some past state of the tree, such
- * as a snapshot. That state may have been deleted.
- */
+/* Returns the number that this inode has in some past state of the tree, such
+ * as a snapshot. That state may have been deleted. */
 uint64_t mixed_past(struct mixed *m, uint64_t ino);
 
-/*
- * `number` is the op number that a command has in the log. Returns a command
+/* `number` is the op number that a command has in the log. Returns a command
  * with the op and the flags that this number stands for, and with no other
- * field set.
- */
+ * field set. */
 struct command mixed_command(uint8_t number);
 
 #endif

@@ -1,7 +1,5 @@
-/*
- * For tests: a blocking read of one small chunk from the packs, the files that
- * hold many such chunks.
- */
+/* For tests: a blocking read of one small chunk from the packs, the files that
+ * hold many such chunks. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_PACKLOAD_H
 #define RAFTFS_TESTS_UNIT_STORAGED_PACKLOAD_H
 

@@ -4,12 +4,10 @@
 
 #include "storaged/core/command.h"
 
-/*
- * Returns a table of `count` ranges that begins with `first`. Each further
+/* Returns a table of `count` ranges that begins with `first`. Each further
  * range has the same length, and starts `step` bytes after the start of the
  * previous one. `count` may exceed a command's limit by one. The table is valid
- * until the next call.
- */
+ * until the next call. */
 static inline struct bytes ranges_spaced(struct command_range first,
 					 uint64_t step, size_t count)
 {

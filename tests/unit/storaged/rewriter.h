@@ -1,8 +1,6 @@
-/*
- * A simulated leader for tests of compaction, which rewrites partly used chunks
+/* A simulated leader for tests of compaction, which rewrites partly used chunks
  * to free their space. It has a test file system (testfs.h), a clock, and the
- * compaction schedule (agenda.h), which is told of every entry.
- */
+ * compaction schedule (agenda.h), which is told of every entry. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_REWRITER_H
 #define RAFTFS_TESTS_UNIT_STORAGED_REWRITER_H
 
@@ -22,10 +20,8 @@ struct rewriter {
 	uint64_t rewritten_bytes;
 };
 
-/*
- * A prepared compaction command, with its data. It can be applied at any later
- * time.
- */
+/* A prepared compaction command, with its data. It can be applied at any later
+ * time. */
 struct rewrite {
 	struct command command;
 	uint8_t sources[WASTE_IMAGE_BYTES];
@@ -35,25 +31,19 @@ struct rewrite {
 struct rewriter *rewriter_new(uint32_t window_bytes);
 void rewriter_free(struct rewriter *r);
 
-/*
- * cmocka setup and teardown. Files are compacted in aligned ranges (windows) of
- * 1 MiB.
- */
+/* cmocka setup and teardown. Files are compacted in aligned ranges (windows) of
+ * 1 MiB. */
 int rewriter_setup(void **state);
 int rewriter_teardown(void **state);
 
 /* Simulates a crash of the leader, which loses its compaction schedule. */
 void rewriter_restart(struct rewriter *r);
 
-/*
- * The following functions apply log entries. Except in rewriter_apply(), an
- * error fails the test.
- */
+/* The following functions apply log entries. Except in rewriter_apply(), an
+ * error fails the test. */
 enum rfs_err rewriter_apply(struct rewriter *r, struct command *command);
-/*
- * Gives the command this file data. With `stored`, the data becomes a chunk
- * file; otherwise it goes into the log entry.
- */
+/* Gives the command this file data. With `stored`, the data becomes a chunk
+ * file; otherwise it goes into the log entry. */
 void rewriter_set_content(struct rewriter *r, struct command *command,
 			  const void *data, size_t bytes, bool stored);
 uint64_t rewriter_create(struct rewriter *r, const char *name);
@@ -71,33 +61,25 @@ void rewriter_snapshot(struct rewriter *r, enum command_op op,
 
 struct meta rewriter_meta(struct rewriter *r);
 
-/*
- * Reads a file of the present tree, or of a past state of it
- * (common/pastino.h). Returns the number of bytes read.
- */
+/* Reads a file of the present tree, or of a past state of it
+ * (common/pastino.h). Returns the number of bytes read. */
 size_t rewriter_read(struct rewriter *r, uint64_t ino, void *data,
 		     size_t bytes);
 
-/*
- * Fills r->plan with the compaction of the first window (aligned range of the
+/* Fills r->plan with the compaction of the first window (aligned range of the
  * file) that has data at or after the offset. Returns false if there is no such
- * window.
- */
+ * window. */
 bool rewriter_look(struct rewriter *r, uint64_t ino, uint64_t offset);
 
-/*
- * Like rewriter_look(), but the plan is a COMMAND_COMPACT of all data that the
+/* Like rewriter_look(), but the plan is a COMMAND_COMPACT of all data that the
  * range has now, even data that a snapshot shares. A leader of an older release
- * makes such plans, for a part of that data.
- */
+ * makes such plans, for a part of that data. */
 bool rewriter_look_at_present(struct rewriter *r, uint64_t ino,
 			      uint64_t offset);
 
-/*
- * Builds the compaction command for r->plan. The copied data goes into a chunk
+/* Builds the compaction command for r->plan. The copied data goes into a chunk
  * file if `stored`, and otherwise into the log entry. The caller frees the
- * result.
- */
+ * result. */
 struct rewrite *rewriter_prepare(struct rewriter *r, bool stored);
 
 /* Does the compaction work that is due at r->now_ns. */

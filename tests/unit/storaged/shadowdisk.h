@@ -25,8 +25,7 @@ void shadowdisk_end(void);
 
 /* After `after` more syncs, the next sync fails once with this errno. */
 void shadowdisk_fail_sync(unsigned int after, int eno);
-/*
- * Returns true once the sync that shadowdisk_fail_sync() has chosen has failed.
+/* Returns true once the sync that shadowdisk_fail_sync() has chosen has failed.
  */
 bool shadowdisk_has_failed(void);
 

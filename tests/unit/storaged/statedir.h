@@ -1,7 +1,5 @@
-/*
- * For tests: storaged's state in a temporary directory, to which commands are
- * applied as if they came from the log.
- */
+/* For tests: storaged's state in a temporary directory, to which commands are
+ * applied as if they came from the log. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_STATEDIR_H
 #define RAFTFS_TESTS_UNIT_STORAGED_STATEDIR_H
 
@@ -23,10 +21,8 @@ struct statedir {
 	uint64_t freed[16];
 	uint32_t freed_count;
 	uint64_t applied; /* the last applied index that was reported */
-	/*
-	 * How often the state has reported that it is still busy with a long
-	 * batch of log entries.
-	 */
+	/* How often the state has reported that it is still busy with a long
+	 * batch of log entries. */
 	uint32_t busy;
 	uint32_t undone;
 };
@@ -55,11 +51,9 @@ enum rfs_err statedir_do(struct statedir *d, struct command *command);
 /* Writes a whole copy of the committed state, by snapshots_copy(). */
 enum rfs_err statedir_copy(struct statedir *d, struct snapshot_meta *meta);
 
-/*
- * Both save the state in the same way as the daemon. The first makes a
+/* Both save the state in the same way as the daemon. The first makes a
  * checkpoint, which may hold only changes. The second makes a base, a whole
- * copy of the state.
- */
+ * copy of the state. */
 void statedir_checkpoint(struct statedir *d);
 void statedir_base(struct statedir *d, struct snapshot_meta *meta);
 

@@ -44,8 +44,7 @@ struct testfs {
 	size_t operations;
 };
 
-/*
- * Returns a new file system. Its log has one entry, which has opened a session.
+/* Returns a new file system. Its log has one entry, which has opened a session.
  */
 struct testfs *testfs_new(void);
 
@@ -90,21 +89,17 @@ enum rfs_err testfs_truncate(struct testfs *fs, uint64_t ino, uint64_t size);
 enum rfs_err testfs_open(struct testfs *fs, uint64_t ino);
 enum rfs_err testfs_release(struct testfs *fs, uint64_t ino);
 
-/*
- * Saves the data as chunks of at most chunk_bytes each, and lists them in
+/* Saves the data as chunks of at most chunk_bytes each, and lists them in
  * command->pieces. If no chunk ids are left, it first applies an entry that
- * reserves more.
- */
+ * reserves more. */
 void testfs_pieces(struct testfs *fs, struct command *command,
 		   const void *data, size_t bytes, size_t chunk_bytes);
 
 void testfs_sha256(const void *data, size_t bytes,
 		   uint8_t hash[COMMAND_HASH_BYTES]);
 
-/*
- * These read the first of the two independent states that a testfs keeps.
- * testfs_read() verifies the chunks, and returns the number of bytes read.
- */
+/* These read the first of the two independent states that a testfs keeps.
+ * testfs_read() verifies the chunks, and returns the number of bytes read. */
 enum rfs_err testfs_getattr(struct testfs *fs, uint64_t ino,
 			    struct inode *attr);
 enum rfs_err testfs_lookup(struct testfs *fs, uint64_t parent,

@@ -1,9 +1,7 @@
-/*
- * For tests: a cluster of whole storaged daemons in one process and one event
+/* For tests: a cluster of whole storaged daemons in one process and one event
  * loop, over a simulated raftd. That raftd has one log in memory. It commits an
  * entry as soon as it is proposed to the leader, unless a test says otherwise.
- * Connections, disks, TLS and clients are real.
- */
+ * Connections, disks, TLS and clients are real. */
 #ifndef RAFTFS_TESTS_UNIT_STORAGED_TRIO_H
 #define RAFTFS_TESTS_UNIT_STORAGED_TRIO_H
 
@@ -28,10 +26,8 @@ struct trio_node {
 	void *clock_page;
 	struct conn *link; /* raftd's end of the link to storaged */
 	bool attached;
-	/*
-	 * True if storaged last reported that it still fetches chunks
-	 * (LocalFilling).
-	 */
+	/* True if storaged last reported that it still fetches chunks
+	 * (LocalFilling). */
 	bool filling;
 	uint64_t next_index; /* the next log index to send to storaged */
 	uint64_t told_commit;
@@ -44,10 +40,8 @@ struct trio {
 	struct trio_node nodes[TRIO_NODES_MAX];
 	uint32_t count;
 	uint32_t leader; /* node id */
-	/*
-	 * The membership that a storaged is told when it connects to raftd, in
-	 * the format of trio_set_members(). If NULL, it is told none.
-	 */
+	/* The membership that a storaged is told when it connects to raftd, in
+	 * the format of trio_set_members(). If NULL, it is told none. */
 	const char *roles;
 	uint64_t members_index;
 	struct {
@@ -65,37 +59,29 @@ struct trio {
 	/* Drop the messages that raftd relays between storageds. */
 	bool relays_lost;
 	uint32_t relays;
-	/*
-	 * A command that the leader has inherited from an earlier leader,
+	/* A command that the leader has inherited from an earlier leader,
 	 * without knowing whether it is committed. While this command is set,
 	 * the simulated raftd refuses requests for a read index. Each request
 	 * decrements limbo_reads, and the command is committed when that count
-	 * reaches 0.
-	 */
+	 * reaches 0. */
 	struct {
 		uint8_t *data;
 		size_t bytes;
 	} limbo;
-	/*
-	 * A place for a test to save the counter `reads`, so that it can wait
-	 * until that counter rises.
-	 */
+	/* A place for a test to save the counter `reads`, so that it can wait
+	 * until that counter rises. */
 	uint32_t reads_before;
 	uint32_t limbo_reads;
-	/*
-	 * If set, a request for a read index gets no answer. storaged is sent
-	 * the uncommitted command `limbo` instead.
-	 */
+	/* If set, a request for a read index gets no answer. storaged is sent
+	 * the uncommitted command `limbo` instead. */
 	bool limbo_on_read;
 	int64_t lease_left_ns; /* duration of leases; 0 means an hour */
 	uint32_t proposals; /* proposals that the leader has seen */
 	uint32_t reads;	    /* requests for a read index, at any node */
 	/* The last answer a client got. */
 	DistributedFs__FileReply *reply;
-	/*
-	 * True if a new answer may replace one in `reply` that the test has not
-	 * read.
-	 */
+	/* True if a new answer may replace one in `reply` that the test has not
+	 * read. */
 	bool is_pipelined;
 	uint64_t session;
 	uint64_t seq;
@@ -126,12 +112,10 @@ void trio_set_members(struct trio *trio, const char *roles);
  * storaged reads only its kind. */
 void trio_log_members(struct trio *trio);
 
-/*
- * Makes node 1 a new leader that reads under the previous leader's lease.
+/* Makes node 1 a new leader that reads under the previous leader's lease.
  * `command` is an entry of that earlier leader which is not known to be
  * committed. The test must set limbo_reads. Node 1's storaged gets the command
- * only from trio_send_limbo(), in a message of the given term.
- */
+ * only from trio_send_limbo(), in a message of the given term. */
 void trio_inherit(struct trio *trio, const struct command *command);
 void trio_send_limbo(struct trio *trio, uint64_t term);
 

@@ -11,8 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/*
- * Runs the commands that the bytes of `data` choose. At the first difference
+/* Runs the commands that the bytes of `data` choose. At the first difference
  * from the model, it fails the running test, or aborts if no test is running.
  */
 void usersmodel_run(const uint8_t *data, size_t bytes);

@@ -1,5 +1,4 @@
-/*
- * A small simulator for unit tests of the clock core: nodes, raw clocks and
+/* A small simulator for unit tests of the clock core: nodes, raw clocks and
  * network delays, without I/O.
  *
  * The simulator defines true time. Each node's raw clock runs at its own rate,
@@ -41,20 +40,16 @@ struct mesh_node {
 	uint64_t requests;
 	/* Chooses the leader; used only if mesh.ruled is set. */
 	struct carrier carrier;
-	/*
-	 * How far the host's wall clock can be trusted to tell the date. With
-	 * EVIDENCE_ABSENT the node does not vote on the date.
-	 */
+	/* How far the host's wall clock can be trusted to tell the date. With
+	 * EVIDENCE_ABSENT the node does not vote on the date. */
 	enum evidence_worth worth;
 	int64_t ahead_ns; /* the host's clock minus mesh_date_ns() */
 	int64_t saved_ns;
 	bool has_utc;
 };
 
-/*
- * One epoch (one leader's time scale) among nodes that run without Raft. Its
- * time is the raw clock of node `index` plus offset_ns.
- */
+/* One epoch (one leader's time scale) among nodes that run without Raft. Its
+ * time is the raw clock of node `index` plus offset_ns. */
 struct mesh_carried {
 	uint64_t epoch;
 	uint32_t index;
@@ -79,18 +74,14 @@ struct mesh_packet {
 	 * left. */
 	uint64_t previous_number;
 	int64_t previous_t3_ns;
-	/*
-	 * Used only in a reply. The reply's sender has earlier asked the
+	/* Used only in a reply. The reply's sender has earlier asked the
 	 * receiver for the time, and reports that exchange here. told.peer is 0
-	 * if there is no report.
-	 */
+	 * if there is no report. */
 	struct timesync_exchange told;
 };
 
-/*
- * A server's record of one reply. The server learns only afterwards when the
- * reply really left, and reports that time in its next reply.
- */
+/* A server's record of one reply. The server learns only afterwards when the
+ * reply really left, and reports that time in its next reply. */
 struct mesh_told {
 	uint64_t number;
 	int64_t departed_ns; /* by the server's raw clock */
@@ -112,16 +103,12 @@ struct mesh {
 	/* broken links, as [from][to] */
 	bool cut[MESH_NODES_MAX][MESH_NODES_MAX];
 	int64_t delay_ns, jitter_ns, asymmetry_ns;
-	/*
-	 * An attacker's extra delay for packets from the node at index 0 to the
-	 * node at index 1.
-	 */
+	/* An attacker's extra delay for packets from the node at index 0 to the
+	 * node at index 1. */
 	int64_t attack_ns;
-	/*
-	 * The longest delay between a reply's departure timestamp (T3) and its
+	/* The longest delay between a reply's departure timestamp (T3) and its
 	 * real departure. Each reply's delay lies between half of this time and
-	 * all of it.
-	 */
+	 * all of it. */
 	int64_t seal_ns;
 	/* The last reply that each server sent, as [server][asker]. */
 	struct mesh_told answered[MESH_NODES_MAX][MESH_NODES_MAX];
@@ -137,37 +124,29 @@ struct mesh {
 	bool tcp_is_random;
 	double loss;
 	int64_t lie_ns;
-	/*
-	 * If set, a lying node's error has the opposite sign in its answers to
-	 * nodes with an odd index.
-	 */
+	/* If set, a lying node's error has the opposite sign in its answers to
+	 * nodes with an odd index. */
 	bool two_faced;
 	/* Called with each line that a core reports, and its node id. May be
 	 * NULL. */
 	void (*told)(void *ctx, uint32_t id, const char *text);
 	void *told_ctx;
 	double wander_ppb; /* rates change by up to this, each second */
-	/*
-	 * The true cluster time: the raw clock of `leader` plus
-	 * epoch_offset_ns.
-	 */
+	/* The true cluster time: the raw clock of `leader` plus
+	 * epoch_offset_ns. */
 	uint64_t epoch;
 	uint32_t leader; /* index into `nodes` */
 	int64_t epoch_offset_ns;
-	/*
-	 * If set, there are no Raft elections. The nodes choose by themselves
-	 * whose clock defines the time (core/carrier.h).
-	 */
+	/* If set, there are no Raft elections. The nodes choose by themselves
+	 * whose clock defines the time (core/carrier.h). */
 	bool ruled;
 	struct mesh_carried carried[MESH_CARRIED_MAX];
 	uint32_t carried_count;
 	int64_t look_ns; /* the next time at which carrier_step() runs */
 	/* Results. */
 	uint64_t checks, violations, steps_back;
-	/*
-	 * Set it if the test expects wrong error bounds, so that they are not
-	 * printed.
-	 */
+	/* Set it if the test expects wrong error bounds, so that they are not
+	 * printed. */
 	bool quiet;
 	int64_t worst_error_ns;
 };
@@ -185,15 +164,11 @@ void mesh_start_all(struct mesh *mesh);
  * and the node's own bit is included. */
 void mesh_list(struct mesh *mesh, uint32_t index, uint32_t mask);
 
-/*
- * Begins the next epoch under a new leader, whose clock continues the true
- * cluster time without a jump.
- */
+/* Begins the next epoch under a new leader, whose clock continues the true
+ * cluster time without a jump. */
 void mesh_elect(struct mesh *mesh, uint32_t leader);
-/*
- * Tells the nodes that nobody leads any more. The last leader's clock still
- * defines the time.
- */
+/* Tells the nodes that nobody leads any more. The last leader's clock still
+ * defines the time. */
 void mesh_depose(struct mesh *mesh);
 
 /* The node's raw clock jumps by by_ns. If `told` is set, its core gets a
@@ -207,10 +182,8 @@ void mesh_run(struct mesh *mesh, int64_t for_ns);
 
 const struct timesync_clock *mesh_clock(const struct mesh *mesh,
 					uint32_t index);
-/*
- * Returns true if the node is SYNCED to the present leader's time, and its
- * clock is usable now.
- */
+/* Returns true if the node is SYNCED to the present leader's time, and its
+ * clock is usable now. */
 bool mesh_is_synced(const struct mesh *mesh, uint32_t index);
 /* Returns the node's error bound now; INT64_MAX if its clock is not usable. */
 int64_t mesh_bound_ns(const struct mesh *mesh, uint32_t index);

@@ -1,8 +1,6 @@
-/*
- * A test fixture for lessee.h, the code by which a mount gets leases to cache
+/* A test fixture for lessee.h, the code by which a mount gets leases to cache
  * inodes. It has a clock, and a fake cluster that grants whatever it is asked
- * for.
- */
+ * for. */
 #ifndef RAFTFS_TESTS_UNIT_CLIENT_MOUNT_CORE_TEST_LESSEE_H
 #define RAFTFS_TESTS_UNIT_CLIENT_MOUNT_CORE_TEST_LESSEE_H
 
@@ -52,11 +50,9 @@ static inline enum lessee_kind next(void)
 	return step.kind;
 }
 
-/*
- * Completes the lessee's current request (`step`) with this answer. For a
+/* Completes the lessee's current request (`step`) with this answer. For a
  * LESSEE_CHECK, the answer says that all inode ranges in the request are
- * leased.
- */
+ * leased. */
 static inline void end_step(struct lessee_answer answer)
 {
 	static uint64_t stretches[2 * COMMAND_RUNS_MAX];
@@ -79,10 +75,8 @@ static inline void succeed(enum lessee_kind kind)
 	end_step((struct lessee_answer){.number = TEST_LEASE});
 }
 
-/*
- * Advances the clock by 100 ms, and answers all requests of the lessee that are
- * due then.
- */
+/* Advances the clock by 100 ms, and answers all requests of the lessee that are
+ * due then. */
 static inline void settle(void)
 {
 	now_ns += 100 * NS_PER_MS;
