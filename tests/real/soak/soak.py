@@ -92,16 +92,19 @@ def run_inside(settings: argparse.Namespace, directory: Path) -> None:
         results = Driver(settings, settings.seeds[0], directory).play()
         (directory / "results").write_text(json.dumps(results))
         return
+    planned_s = int(settings.minutes * 60)
+    # Faults of disks take turns, and each new witness needs two minutes on a slow link. So they queue up.
+    overtime_s = OVERTIME_S + (planned_s if settings.witness_mbit else 0)
     endings = (signal.SIGALRM, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 
     def interrupt(number: int, _frame: object) -> None:
         if number == signal.SIGALRM:
-            print(f"hang: the seed is {OVERTIME_S} s late\n{stacks(all_processes())}", flush=True)
+            print(f"hang: the seed is {overtime_s} s late\n{stacks(all_processes())}", flush=True)
         os.kill(driver, signal.SIGKILL)
 
     for number in endings:
         signal.signal(number, interrupt)
-    signal.alarm(int(settings.minutes * 60) + OVERTIME_S)
+    signal.alarm(planned_s + overtime_s)
     try:
         reap_until(driver, directory)
     finally:
