@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/mount/base/saved_changes.h"
+#include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/lease/gate.h"
 #include "client/lib/failure_text.h"
@@ -215,6 +216,13 @@ static bool get_delegated(void *deleg, uint64_t ino, struct raftfs_attr *attr)
 	return deleg_getattr(deleg, ino, attr);
 }
 
+static void drop_lost_attributes(void *ctx, uint64_t ino)
+{
+	struct mount *mount = ctx;
+
+	(void)fuse_compat_drop_attributes(mount->session, ino, NULL);
+}
+
 static void drop_lost_pages(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
@@ -269,8 +277,9 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->invalidate.session = mount->session;
 	mount->invalidate.overlay = &mount->overlay;
 	stops_start(&mount->files.stops,
-		    &(struct stops_effects){attr_drop, drop_lost_pages,
-					    report_stops, mount});
+		    &(struct stops_effects){drop_lost_attributes,
+					    drop_lost_pages, report_stops,
+					    mount});
 	slow_reads_init(&mount->slow_reads);
 	invalidate_start(&mount->invalidate, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
