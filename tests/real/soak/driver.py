@@ -41,7 +41,9 @@ class Driver:
         self.over = threading.Event()
         if not self.lab.has_exclusive:
             self.timeline.say("raftfs-mount -h does not list `exclusive`, so volumes move without it")
-        self.reader = Host(self.lab, "reader", self.lab.nodes[-1], "ro,noatime," + SOFT, None)
+        # It reads whole volumes, which would take minutes on a witness's slow link.
+        reader_node = (self.lab.data_nodes if settings.witness_mbit else self.lab.nodes)[-1]
+        self.reader = Host(self.lab, "reader", reader_node, "ro,noatime," + SOFT, None)
         self.volumes = [Volume(self.lab, name, [self.make_host(name, 0), self.make_host(name, 1)], seed)
                         for name in settings.judges]
         self.backups = Backups(self.lab, self.volumes)
