@@ -71,6 +71,8 @@ static void push(struct cache_file *file)
 	CHECK(file->dirty.count == 0);
 	file->sent_count = file->write_count;
 	file->sent_times.mtime_ns = file->stamp_ns;
+	file->may_keep_time = versions_have_reached(file->mount->world,
+						    COMMAND_VERSION_TIMES);
 	send_batch(file);
 }
 
@@ -121,8 +123,7 @@ static void check_late_time(const struct cache_file *file,
 	if (!file->seen.is_overlaid || file->seen.stamp_ns != stamp_ns ||
 	    reply->previous_version != file->own_version ||
 	    stamp_ns <= file->own_ctime_ns ||
-	    reply->ts_ns - stamp_ns <= STAMP_LATE_NS ||
-	    versions_began_old(world))
+	    reply->ts_ns - stamp_ns <= STAMP_LATE_NS || !file->may_keep_time)
 		return;
 	world_cover(world, COVER_CACHE_LATE_TIMES);
 	if (reply->attr->mtime_ns != file->seen.mtime_ns)

@@ -36,6 +36,9 @@ struct cache_file {
 	struct rangeset dirty;
 	struct rangeset_batch sent;
 	DistributedFs__FileAttr sent_times;
+	/* True if, when `sent` left, the cluster's version was new enough to
+	 * keep the time of a late write. */
+	bool may_keep_time;
 	int64_t stamp_ns;
 	/* How many writes the program has made, and how many of them are sent
 	 * and committed. */

@@ -25,6 +25,18 @@ bool versions_has_old_node(const struct world *world)
 	       world->now_ns < world->options.duration_ns / 3;
 }
 
+bool versions_have_reached(const struct world *world, uint32_t version)
+{
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		const struct storaged *s = world->daemons->nodes[i].storaged;
+
+		if (s != NULL && s->cluster != NULL &&
+		    cluster_version(s->cluster) < version)
+			return false;
+	}
+	return true;
+}
+
 static bool is_old(const struct world *world, uint32_t node)
 {
 	return node == ODD_NODE && versions_has_old_node(world);

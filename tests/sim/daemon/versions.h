@@ -19,6 +19,10 @@ bool versions_began_old(const struct world *world);
  * the oldest format version. */
 bool versions_has_old_node(const struct world *world);
 
+/* Returns true if every running storaged has reached this cluster version. Even
+ * a new cluster has an older version until it has heard from all its nodes. */
+bool versions_have_reached(const struct world *world, uint32_t version);
+
 /* Call the first before the cluster's first nodes start, the second for each
  * entry that a node applies, and the third at the end. */
 void versions_init(struct world *world);
