@@ -342,7 +342,8 @@ def fill_disks(strike: Strike) -> None:
             lab.timeline.wait(f"{node.name} to have all data", node.is_whole_voter)
         for node in lab.nodes:
             small_disks.enter_context(node.chunk_disk.shrunk(SMALL_DISK_FREE_BYTES))
-        strike.await_cure("the disks to fill", is_refused)
+        # A witness takes the data that a full data node refuses, so its link may have to carry the filler.
+        strike.await_cure("the disks to fill", is_refused, HANG_S + transfer_s(lab, lab.nodes[-1]))
         strike.last("on all nodes")
         new_chunks = [node.chunk_files() - old_chunks for node in lab.data_nodes]
         strike.await_cure("rm on full disks", lambda: lab.timeline.finish(lab.raftfs("rm", "-rf", "/filler")))
@@ -371,7 +372,7 @@ def fill_leader_disk(strike: Strike) -> None:
 
 
 def transfer_s(lab: Lab, node: Node) -> int:
-    """The time that a witness's slow link needs for the state, and as long for the log that has grown meanwhile."""
+    """Twice the time that a witness's slow link needs for the state, because the log shares that link."""
     mbit = lab.layout.witness_mbit
     return 2 * METADATA_BYTES * 8 // (mbit * 10**6) if mbit and node.is_witness else 0
 
