@@ -13,7 +13,7 @@
 /* The date of this release, in seconds of Unix time. It gives a host a known
  * date, whatever the host's clock shows. `make lint-docs` checks it against the
  * newest entry of debian/changelog. */
-#define RAFTFS_RELEASE_S INT64_C(1799020800)
+#define RAFTFS_RELEASE_S INT64_C(1799107200)
 
 /* Nodes of this release and later ones may run together. */
 #define RAFTFS_OLDEST_PEER "0.15.1"

@@ -1,6 +1,6 @@
 # Installing, by the FHS. What is installed is what was built: nothing is
 # looked for in this tree afterwards.
-VERSION    := 0.25.0
+VERSION    := 0.26.0
 INSTALL    := install
 LIBDIR     ?= $(PREFIX)/lib
 D_MAN      = $(DESTDIR)$(PREFIX)/share/man

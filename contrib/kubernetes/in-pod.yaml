@@ -20,7 +20,7 @@ spec:
       tolerations: [{operator: Exists}]
       containers:
         - name: driver
-          image: localhost/raftfs:0.25.0
+          image: localhost/raftfs:0.26.0
           command:
             - raftfs-csi
             - --endpoint=/run/raftfs-csi/socket

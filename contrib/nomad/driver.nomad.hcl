@@ -1,7 +1,7 @@
 # The CSI driver of raftfs; see docs/KUBERNETES.md. Each host must be a node or a remote
 # client of the raftfs cluster.
 variable "image" {
-  default = "localhost/raftfs:0.25.0"
+  default = "localhost/raftfs:0.26.0"
 }
 
 # A driver is healthy only while a majority of the nodes runs, and Nomad does not replace a
