@@ -12,12 +12,13 @@
 #define GREETING_WHY_MAX 256
 /* Message to a node without its log, and to its operator; %s is its name. */
 #define GREETING_LOST                                                          \
-	"%s was a voter and " REFUSALS_LOST_LOG ": mount its disk and "        \
-	"restart it, or give it a new id (raftfs join --replace)"
+	"%s was a voter and has lost its log: mount its disk and restart it, " \
+	"or give it a new id (raftfs join --replace)"
 
 /* %s is the node's name. */
 #define GREETING_TOO_OLD                                                       \
-	"%s runs a release before " RAFTFS_OLDEST_PEER ": upgrade it"
+	"%s runs a release before " RAFTFS_OLDEST_PEER ": upgrade it; see "     \
+	"UPGRADES in raftfs(7)"
 
 struct greeting {
 	enum rfs_err err; /* OK if the peer is accepted */

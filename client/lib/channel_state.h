@@ -26,6 +26,8 @@ struct channel {
 	 * replaced by another. It must call channel_stop(). May be NULL. */
 	void (*on_cluster_lost)(void *ctx, const char *reason);
 	void *cluster_lost_ctx;
+	/* A node has proved that its release is new enough (node_release.h). */
+	_Atomic bool has_checked_release;
 	struct endpoints endpoints;
 	/* Decides when a client on a node switches to another node. Only used
 	 * if endpoints.guest is set. */

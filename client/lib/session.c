@@ -14,6 +14,7 @@
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
 #include "client/lib/introduce.h"
+#include "client/lib/node_release.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/pastino.h"
@@ -133,10 +134,9 @@ enum rfs_err session_run_plain(struct raftfs *fs, struct call *call)
 				       fs->shared->mount_options, self),
 			self};
 	call->asker = &fs->asker;
-	const enum rfs_err err = channel_run(&fs->shared->channel, call);
-
+	(void)!channel_run(&fs->shared->channel, call);
 	call->request.note = (ProtobufCBinaryData){0, NULL};
-	return err;
+	return node_release_check(&fs->shared->channel, call);
 }
 
 /* A call that renews this session, or opens one. */
@@ -739,6 +739,9 @@ static void confirm_read(struct raftfs *fs, struct call *call)
 enum rfs_err session_end(struct raftfs *fs, struct call *call)
 {
 	(void)drive(fs, call, CALL_NEEDS_NOTHING);
+	/* A change has a session, and its opening has checked the node. */
+	if (!call->mutation)
+		(void)!node_release_check(&fs->shared->channel, call);
 	confirm_read(fs, call);
 	tell_ended(fs, call);
 	if (call->err == RFS_ERR_OK)

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/version.h"
 #include "proto/field.h"
 
 #define REQUEST_DATA_FIELD 21u
@@ -34,6 +35,7 @@ void wire_encode(const DistributedFs__FileRequest *request,
 {
 	DistributedFs__FileRequest bare = *request;
 
+	bare.release = RAFTFS_VERSION;
 	bare.data.data = NULL;
 	bare.data.len = 0;
 	CHECK(bare.name.len <= 255);

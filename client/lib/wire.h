@@ -15,11 +15,12 @@
  * numbers, the note about locking processes, and the caller's groups. */
 #define WIRE_NOTE_MAX_BYTES 2048u
 #define WIRE_GROUPS_MAX	    1024u
-#define WIRE_HEAD_BYTES_MAX (1360u + WIRE_NOTE_MAX_BYTES + 4u * WIRE_GROUPS_MAX)
+#define WIRE_HEAD_BYTES_MAX (1392u + WIRE_NOTE_MAX_BYTES + 4u * WIRE_GROUPS_MAX)
 
-/* Encodes the request, except for its file data, into `head`. parts[0] then
- * describes the head, and parts[1] the request's data, which is borrowed and
- * may be empty. Names must not be longer than 255 bytes. */
+/* Encodes the request, except for its file data, into `head`, and adds this
+ * program's release. parts[0] then describes the head, and parts[1] the
+ * request's data, which is borrowed and may be empty. Names must not be longer
+ * than 255 bytes. */
 void wire_encode(const DistributedFs__FileRequest *request,
 		 uint8_t head[WIRE_HEAD_BYTES_MAX], struct iovec parts[2]);
 

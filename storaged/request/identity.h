@@ -1,6 +1,6 @@
-/* Records who a client is, so that tools can show it to people. The description
- * is a ClientInfo message, which is kept with the client's session
- * (core/session/profiles.h). */
+/* Checks a client's release, and records who the client is, so that tools can
+ * show it to people. The description is a ClientInfo message, which is kept
+ * with the client's session (core/session/profiles.h). */
 #ifndef RAFTFS_STORAGED_REQUEST_IDENTITY_H
 #define RAFTFS_STORAGED_REQUEST_IDENTITY_H
 
@@ -9,6 +9,11 @@
 /* Fills in what the peer credentials of the unix socket `fd` show about the
  * client's process. */
 void identity_of_socket(struct client *client, int fd);
+
+/* Refuses the request, and returns false, if its client is of a release before
+ * RAFTFS_OLDEST_PEER. The first request that shows the release decides for the
+ * whole connection. A client that only reads may never show its release. */
+RFS_MUST_USE bool identity_admit_release(struct request *request);
 
 /* For a request that opens or renews a session: adds a description of the
  * client to the log command, unless the state already has it for this session.

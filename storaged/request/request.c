@@ -10,6 +10,7 @@
 #include "proto/refusals.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "common/version.h"
 
 #define SLOWED_NOTICE_NS (250 * NS_PER_MS)
 
@@ -48,22 +49,14 @@ static const char *why_foreign(enum landmarks_verdict verdict)
 						  : REFUSALS_OTHER_CLUSTER;
 }
 
-/* A client that names no cluster knows only NOT_OWNER as a reason to stop. It
- * must not take this cluster for its own afterwards. */
-static void name_cluster(const struct request *request,
+static void name_cluster(const struct client *client,
 			 DistributedFs__FileReply *reply)
 {
-	const struct client *client = request->client;
 	const struct landmarks *landmarks = client->landmarks;
-	const bool is_bound = request->message->lineage != 0 ||
-			      request->message->seen_index != 0;
 
-	if (reply->err == RFS_ERR_OTHER_CLUSTER) {
+	if (reply->err == RFS_ERR_OTHER_CLUSTER)
 		reply->reason = (char *)why_foreign(client->verdict);
-		reply->err = is_bound ? reply->err : RFS_ERR_NOT_OWNER;
-	}
-	if (landmarks == NULL ||
-	    (client->verdict != LANDMARKS_OWN && !is_bound))
+	if (landmarks == NULL)
 		return;
 	reply->lineage = landmarks->lineage;
 	reply->seen_index = landmarks->latest.index;
@@ -78,11 +71,14 @@ static enum rfs_err send_reply(struct request *request,
 	struct client *client = request->client;
 
 	reply->id = request->message->id;
-	if (reply->err == RFS_ERR_NOT_OWNER &&
-	    request->message->op != DISTRIBUTED_FS__FILE_OP__OP_OWN)
+	reply->release = RAFTFS_VERSION;
+	if (client->release == CLIENT_RELEASE_TOO_OLD)
+		reply->reason = REFUSALS_OLD_CLIENT;
+	else if (reply->err == RFS_ERR_NOT_OWNER &&
+		 request->message->op != DISTRIBUTED_FS__FILE_OP__OP_OWN)
 		reply->reason = "an administrator has ended this client with "
 				"`raftfs sessions end`; mount or connect again";
-	name_cluster(request, reply);
+	name_cluster(client, reply);
 	meter_reply(&request->metered, reply);
 	if (client->count_load && request->metered.kind != METER_NONE)
 		client->count_load(client->load, request, reply);

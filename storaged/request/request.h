@@ -17,6 +17,13 @@
 
 struct request;
 
+/* What the node knows of a client's release. Only UNKNOWN changes. */
+enum client_release {
+	CLIENT_RELEASE_UNKNOWN,
+	CLIENT_RELEASE_ADMITTED,
+	CLIENT_RELEASE_TOO_OLD,
+};
+
 struct client {
 	struct serve *serve;
 	struct client *prev, *next;
@@ -37,6 +44,7 @@ struct client {
 	char program[CONFIG_NAME_MAX];
 	uint32_t pid;
 	uint32_t peer_uid;
+	enum client_release release;
 	/* This is an additional connection of a client that also has a main
 	 * connection. It is left out of the node's count of clients. */
 	bool is_auxiliary;

@@ -263,7 +263,8 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	if (client->requests > REQUESTS_MAX)
 		request_fail(request, RFS_ERR_BUSY,
 			     "too many requests at a time from one client");
-	else if (admission_request(&client->serve->admission, request))
+	else if (identity_admit_release(request) &&
+		 admission_request(&client->serve->admission, request))
 		foreign_check(client->serve->deps.foreign, request);
 }
 

@@ -18,6 +18,7 @@
 #include "common/latency.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "common/version.h"
 #include "proto/address.h"
 #include "proto/conn.h"
 #include "proto/dispatch.h"
@@ -75,6 +76,7 @@ static void request(struct client *client, DistributedFs__FileOp op)
 		asked.ino = client->ino;
 		asked.length = value_bytes;
 	}
+	asked.release = RAFTFS_VERSION;
 	client->began_ns = clock_raw_ns();
 	under_way++;
 	CHECK(conn_send(client->conn, FRAME_FILES_REQUEST, &asked.base, -1) ==

@@ -13,6 +13,7 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "common/version.h"
 #include "proto/address.h"
 #include "proto/conn.h"
 #include "proto/dispatch.h"
@@ -125,6 +126,7 @@ int main(int argc, char **argv)
 	CHECK(import.conn != NULL);
 	open.op = DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION;
 	open.id = 1;
+	open.release = RAFTFS_VERSION;
 	CHECK(conn_send(import.conn, FRAME_FILES_REQUEST, &open.base, -1) ==
 	      RFS_ERR_OK);
 	ev_run(loop, 0);

@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
+#include "common/version.h"
 #include "proto/conn.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port_faults.h"
@@ -313,9 +314,12 @@ struct port_conn *port_connect(struct port *port, uint32_t node,
 void port_send(struct port_conn *conn,
 	       const DistributedFs__FileRequest *request)
 {
+	DistributedFs__FileRequest named = *request;
+
+	named.release = RAFTFS_VERSION;
 	if (conn->conn)
-		(void)!conn_send(conn->conn, FRAME_FILES_REQUEST,
-				 &request->base, -1);
+		(void)!conn_send(conn->conn, FRAME_FILES_REQUEST, &named.base,
+				 -1);
 }
 
 void port_close(struct port_conn *conn)

@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/version.h"
 #include "proto/files.pb-c.h"
 #include "proto/frame.h"
 
@@ -92,6 +93,7 @@ static inline bool fake_one(struct fake_server *fake, int fd)
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 
 	reply.id = request->id;
+	reply.release = RAFTFS_VERSION;
 	enum fake_verdict verdict = fake->answer(fake->ctx, request, &reply);
 	bool go_on = verdict != FAKE_HANG_UP;
 

@@ -59,13 +59,13 @@ static void a_release_that_is_too_old_is_refused(void **state)
 	(void)state;
 	greeting_hello(&theirs, &far, 77, &hello);
 	for (size_t i = 0; i < 3; i++) {
-		hello.release = (char *[]){"", "0.9.0", "0.15.0"}[i];
+		hello.release = (char *[]){"", "0.9.0", "0.24.0"}[i];
 		greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
 		assert_string_equal(got.code, REFUSALS_CODE_VERSION);
 		assert_non_null(
-			strstr(got.why, "n2 runs a release before 0.15.1"));
+			strstr(got.why, "n2 runs a release before 0.25.0"));
 	}
-	hello.release = "0.15.1";
+	hello.release = "0.25.0";
 	greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
 	assert_int_equal(got.err, RFS_ERR_OK);
 }

@@ -380,21 +380,6 @@ static void an_unknown_session_is_told_so(void **state)
 	assert_int_equal(trio_ask(trio, 1, &request), RFS_ERR_NO_SESSION);
 }
 
-static void an_older_client_of_another_cluster_stays_refused(void **state)
-{
-	struct trio *trio = *state;
-	DistributedFs__FileRequest request =
-		DISTRIBUTED_FS__FILE_REQUEST__INIT;
-
-	request.op = DISTRIBUTED_FS__FILE_OP__OP_GETATTR;
-	request.ino = INODE_ROOT;
-	request.session = 12345;
-	assert_int_equal(trio_ask(trio, 1, &request), RFS_ERR_NOT_OWNER);
-	assert_int_equal(trio->reply->seen_index, 0);
-	request.session = 0;
-	assert_int_equal(trio_ask(trio, 1, &request), RFS_ERR_NOT_OWNER);
-}
-
 int main(void)
 {
 #define ONE(name)   cmocka_unit_test_setup_teardown(name, one, end)
@@ -404,7 +389,6 @@ int main(void)
 		ONE(freed_chunks_go_with_the_next_checkpoint_and_not_before),
 		ONE(what_makes_no_sense_is_refused_at_the_door),
 		ONE(an_unknown_session_is_told_so),
-		ONE(an_older_client_of_another_cluster_stays_refused),
 		THREE(a_small_file_comes_back_from_every_node),
 		THREE(a_large_file_comes_back_from_every_node),
 		THREE(large_data_goes_in_while_one_node_is_away_and_finds_its_way),

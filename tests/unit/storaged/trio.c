@@ -10,6 +10,7 @@
 
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "common/version.h"
 #include "proto/address.h"
 #include "proto/file_op.h"
 #include "proto/sockets.h"
@@ -404,6 +405,8 @@ void trio_send(struct trio *trio, uint32_t number,
 		assert_non_null(node->client);
 	}
 	request->id = ++trio->next_id;
+	if (!trio->hides_release)
+		request->release = RAFTFS_VERSION;
 	if (is_change(request->op) && request->session == 0) {
 		request->session = trio->session;
 		request->seq = ++trio->seq;

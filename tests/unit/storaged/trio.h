@@ -83,6 +83,8 @@ struct trio {
 	/* True if a new answer may replace one in `reply` that the test has not
 	 * read. */
 	bool is_pipelined;
+	/* Requests name no release, as those of the previous release. */
+	bool hides_release;
 	uint64_t session;
 	uint64_t seq;
 	uint64_t next_id;

@@ -12,6 +12,7 @@
 
 #include "common/pastino.h"
 #include "common/units.h"
+#include "common/version.h"
 #include "proto/request_fields.h"
 #include "proto/tls.h"
 #include "storaged/core/op_table.h"
@@ -98,6 +99,7 @@ static void prepare(DistributedFs__FileOp op, struct handle at,
 static enum rfs_err send_remote(void)
 {
 	request.id = request.seq = ++trio->seq;
+	request.release = RAFTFS_VERSION;
 	if (request.session == 0)
 		request.session = session;
 	assert_int_equal(

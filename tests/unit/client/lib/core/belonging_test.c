@@ -67,7 +67,7 @@ static void a_foreign_answer_is_not_taken(void **state)
 	assert_int_equal(belonging.mark.seen.index, 0);
 }
 
-static void an_older_node_serves(void **state)
+static void a_node_that_does_not_know_its_lineage_serves(void **state)
 {
 	struct belonging belonging = {.mark.lineage = OWN};
 
@@ -132,7 +132,7 @@ int main(void)
 			requests_name_the_lineage_and_the_latest_entry),
 		cmocka_unit_test(a_node_without_a_majority_binds_nobody),
 		cmocka_unit_test(a_foreign_answer_is_not_taken),
-		cmocka_unit_test(an_older_node_serves),
+		cmocka_unit_test(a_node_that_does_not_know_its_lineage_serves),
 		cmocka_unit_test(the_next_process_has_the_mark),
 		cmocka_unit_test(with_one_node_a_client_is_lost_at_once),
 		cmocka_unit_test(other_nodes_have_ten_seconds_to_answer),

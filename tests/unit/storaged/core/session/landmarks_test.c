@@ -112,23 +112,6 @@ static void many_terms_refuse_nobody(void **state)
 		LANDMARKS_OWN);
 }
 
-static void an_older_client_is_judged_by_its_session(void **state)
-{
-	const struct landmarks_claim later = {.session = APPLIED + 1};
-	const struct landmarks_claim never = {.session = 120};
-	const struct landmarks_claim given = {.session = 121};
-	const struct landmarks_claim knowing = {.session = 121,
-						.known_index = APPLIED + 1};
-
-	(void)state;
-	landmarks_note_no_session(&landmarks, 120);
-	assert_int_equal(judge(given, false), LANDMARKS_OWN);
-	assert_int_equal(judge(later, false), LANDMARKS_UNSURE);
-	assert_int_equal(judge(later, true), LANDMARKS_NEVER_GIVEN);
-	assert_int_equal(judge(never, true), LANDMARKS_NEVER_GIVEN);
-	assert_int_equal(judge(knowing, true), LANDMARKS_NEVER_GIVEN);
-}
-
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 
 int main(void)
@@ -140,7 +123,6 @@ int main(void)
 		TEST(a_later_entry_counts_only_after_the_barrier),
 		TEST(a_lost_entry_is_found_when_the_log_has_outgrown_it),
 		TEST(many_terms_refuse_nobody),
-		TEST(an_older_client_is_judged_by_its_session),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
