@@ -57,8 +57,6 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 		$(in_place) contrib/$$helper >$(D_HELPERS)/$$helper && \
 		chmod 755 $(D_HELPERS)/$$helper || exit 1; \
 	done
-	@# Earlier releases installed this name, and other projects do.
-	! grep -qsF '/umount.fuse.raftfs"' $(D_HELPERS)/umount.fuse || rm $(D_HELPERS)/umount.fuse
 	for lib in $(notdir $(SHARED)); do \
 		$(INSTALL) -m 644 $B/$$lib \
 			$(DESTDIR)$(LIBDIR)/$$lib.$(VERSION) && \
@@ -94,8 +92,6 @@ install-man:
 		done; \
 	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
-	[ "$$(readlink $(D_MAN)/man8/umount.fuse.8)" != raftfs-mount.8 ] || \
-		rm $(D_MAN)/man8/umount.fuse.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8
 
 # The scripts for other inits than systemd are for copying.

@@ -1,9 +1,7 @@
 /* Encodes and decodes the fields of the request OP_SET_QUOTA.
  *
- * A request may ask to leave one of the two limits unchanged. A node of an
- * earlier release would ignore that flag and erase the limit. To prevent this,
- * such a request has its directory or user in other fields than usual. The old
- * node then sees a quota for root, and refuses it with INVALID.
+ * A request may ask to leave one of the two limits unchanged. Such a request
+ * has its directory or user in other fields than usual.
  */
 #ifndef RAFTFS_PROTO_QUOTA_REQUEST_H
 #define RAFTFS_PROTO_QUOTA_REQUEST_H

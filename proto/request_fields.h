@@ -18,8 +18,7 @@
 #define REQUEST_SESSION_MIN_MS 6000u
 
 /* OP_OPEN_SESSION: the session timeout that the client wants, in ms; 0 for the
- * node's session_timeout. Nodes up to release 0.9 ignore it. The reply has the
- * timeout that was granted. */
+ * node's session_timeout. The reply has the timeout that was granted. */
 static inline void request_set_session_ms(DistributedFs__FileRequest *request,
 					  uint64_t life_ms)
 {
@@ -202,7 +201,7 @@ enum request_repair {
 	REQUEST_REPAIR_BY_HAND = 1,
 	REQUEST_REPAIR_UNIT = 2,    /* systemd has mounted it */
 	REQUEST_REPAIR_VOLUME = 3,  /* a volume driver has mounted it */
-	REQUEST_REPAIR_REMOUNT = 4, /* earlier releases show it as BY_HAND */
+	REQUEST_REPAIR_REMOUNT = 4, /* a remount revives it */
 };
 
 #endif

@@ -87,8 +87,8 @@ enum seat_verdict seat_judge_hello(struct seat *seat,
 	}
 	if (is_held(seat, links) && !is_holder(seat, claim))
 		return refuse(seat, links, claim, now_raw_ns);
-	/* Incarnations decide nothing before the peer has answered, with an
-	 * earlier release, or for a copy that includes the memory. */
+	/* Incarnations decide nothing before the peer has answered, or for a
+	 * copy that includes the memory. */
 	if (links->in != NULL && !is_at(claim, links->in->address) &&
 	    !is_at(claim, links->dialled_address))
 		return refuse(seat, links, claim, now_raw_ns);

@@ -127,8 +127,6 @@ enum rfs_err guest_search(struct guest *guest, bool is_at_host,
 	return err;
 }
 
-/* An older node ignores the mark. The index keeps the client from such a node
- * of a new cluster that has the same socket. */
 bool guest_check_home(struct guest *guest, const char *socket,
 		      const struct belonging_mark *mark, uint64_t known_index)
 {

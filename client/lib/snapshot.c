@@ -144,9 +144,6 @@ enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
 		struct call call;
 
 		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
-		if (all.count > 0)
-			call.request.cookie =
-				(uint64_t)all.snapshots[all.count - 1].ts_ns;
 		call.request.after_stamp_ns = stamp_ns;
 		call.request.count_from_index = index;
 		err = session_run(fs, &call);
@@ -247,7 +244,7 @@ enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
 				   "not a path");
 		return RFS_ERR_INVALID;
 	}
-	/* The name wins: release 0.8 allows one like "2026-11-22 14:03 UTC". */
+	/* The name wins: old data may have one like "2026-11-22 14:03 UTC". */
 	if (!is_time || !when.relative)
 		err = find(fs, name_or_time, false, snapshot, accuracy);
 	if (err == RFS_ERR_NOENT && is_time)

@@ -75,7 +75,6 @@ enum rfs_err undo_points_prolong(struct raftfs *fs, const char *name,
 	return err;
 }
 
-/* Nodes before release 0.18 send no history, and count no undo points. */
 static struct snapshot_size size_of(const DistributedFs__Snapshot *point,
 				    const DistributedFs__History *history)
 {

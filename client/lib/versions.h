@@ -3,8 +3,7 @@
  * of the tree that the cluster keeps. Not part of the interface of libraftfs.
  *
  * A user gets only what that user could find below /.raftfs, together with the
- * tickets that give access to those inodes. Errors: NOTSUP if the node runs an
- * earlier release, which raftfs_reason() says; NOMEM; those of any read.
+ * tickets that give access to those inodes. Errors: NOMEM; those of any read.
  */
 #ifndef RAFTFS_CLIENT_LIB_VERSIONS_H
 #define RAFTFS_CLIENT_LIB_VERSIONS_H

@@ -9,8 +9,7 @@ enum view_need {
 	VIEW_NEEDS_ALL_DATA,
 	/* The view opens even if the node lacks some file data. The node then
 	 * reads that data from its peers. The peers do not know of the view, so
-	 * they may delete the data meanwhile. A node of an earlier release
-	 * refuses the view if it lacks data. */
+	 * they may delete the data meanwhile. */
 	VIEW_NEEDS_NAMES,
 };
 
@@ -23,8 +22,7 @@ RFS_MUST_USE enum rfs_err view_open_stamped(struct raftfs *fs,
 					    int64_t *stamp_ns);
 
 /* Like raftfs_read(), with or without a view. The node does not wait for an
- * unreachable peer or object store, but answers IO. A node of an earlier
- * release does wait. */
+ * unreachable peer or object store, but answers IO. */
 RFS_MUST_USE enum rfs_err view_read_briefly(struct raftfs *fs, uint64_t ino,
 					    uint64_t offset, void *data,
 					    size_t bytes, size_t *got);
@@ -42,8 +40,7 @@ struct view_extent {
 
 /* Gets the extents of a file in the open view, in order, for a range of at most
  * RAFTFS_WINDOW_BYTES. The rest of the range is holes. *list must be NULL at
- * first, and the caller frees it even after an error. Returns NOTSUP if the
- * node runs an earlier release. */
+ * first, and the caller frees it even after an error. */
 RFS_MUST_USE enum rfs_err view_extents(struct raftfs *fs, uint64_t ino,
 				       struct raftfs_stretch range,
 				       struct view_extent **list,

@@ -20,8 +20,7 @@ struct window_answer {
 	/* The number of bytes read; less than requested only at the end of the
 	 * file. */
 	size_t got;
-	/* The file's version and size when it had this content; 0 from a node
-	 * of an earlier release. */
+	/* The file's version and size when it had this content. */
 	uint64_t version;
 	uint64_t file_bytes;
 };

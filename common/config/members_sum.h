@@ -1,5 +1,4 @@
-/* The checksum of members.conf. The file has it in a comment line, so that
- * earlier releases ignore it. */
+/* The checksum of members.conf. The file has it in a comment line. */
 #ifndef RAFTFS_COMMON_CONFIG_MEMBERS_SUM_H
 #define RAFTFS_COMMON_CONFIG_MEMBERS_SUM_H
 

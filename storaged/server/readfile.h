@@ -84,7 +84,6 @@ struct readfile_question {
 	/* The answer may be an open chunk file (struct readfile_loan) instead
 	 * of the data. */
 	bool lend;
-	bool lend_holes; /* The range in that chunk file may have holes. */
 	/* Fail with BUSY instead of waiting for the object store. */
 	bool no_wait;
 	/* Do not wait for a peer or an object store that is away. */

@@ -390,19 +390,11 @@ static enum rfs_err give_snapshots(struct answer *a, enum key_kind set,
 	return a->kv.failed;
 }
 
-/* Clients of earlier releases name only the time of the last snapshot. */
-static int64_t listed_up_to(struct answer *a)
+/* The cookie INT64_MAX asks for no snapshot at all. */
+static int64_t listed_up_to(const struct answer *a)
 {
-	const int64_t time_ns = (int64_t)a->asked->cookie;
-	struct timetravel_answer last;
-
-	if (a->asked->after_stamp_ns || time_ns <= 0 || time_ns == INT64_MAX)
-		return a->asked->after_stamp_ns ? a->asked->after_stamp_ns
-						: time_ns;
-	if (find_at(a, time_ns, &last) == RFS_ERR_OK)
-		return last.moment.ts_ns;
-	return units_add_sat(time_ns,
-			     a->meta.ts_ns - history_time_ns(&a->meta));
+	return a->asked->cookie == INT64_MAX ? INT64_MAX
+					     : a->asked->after_stamp_ns;
 }
 
 static enum rfs_err give_history(struct answer *a, enum key_kind set,

@@ -11,7 +11,7 @@
 #include "storaged/peer/members.h"
 
 #define TURN_SEC      0.05
-#define DEFAULT_WIDTH 40u /* of clients of release 0.13 */
+#define DEFAULT_WIDTH 40u /* if the client does not say */
 
 _Static_assert(GROUPING_PIECES_MAX <= STAGING_SYNC_MAX, "a group is one sync");
 

@@ -108,7 +108,6 @@ static char *find_working_dir(void)
 struct reply {
 	int64_t ctime_ns; /* of the mount point */
 	bool is_removed;  /* the directory that the mount point shows */
-	/* The mount of an earlier release leaves these empty. */
 	char root[PATH_MAX];
 	char source[PATH_MAX];
 };

@@ -21,8 +21,7 @@ enum rfs_err rollback_quota_read(const struct handle *file,
 
 	*quota = count > 0 ? list[0] : (struct raftfs_quota){.ino = 0};
 	free(list);
-	/* NOENT: an earlier release knows no quotas of the past. */
-	return err == RFS_ERR_NOENT ? RFS_ERR_OK : handle_error_of_cluster(err);
+	return handle_error_of_cluster(err);
 }
 
 static bool is_forbidden(enum rfs_err err)

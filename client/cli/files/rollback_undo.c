@@ -46,7 +46,7 @@ static char *make_command(const struct cli *cli, const char *point,
 	return command;
 }
 
-/* Scripts of earlier releases go on. Other errors would end the restore too. */
+/* Other errors would end the restore too. */
 static int do_without(const struct rollback_undo *undo, enum rfs_err err)
 {
 	if (err != RFS_ERR_FULL && err != RFS_ERR_PERM)

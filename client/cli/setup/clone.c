@@ -62,7 +62,7 @@ bool clone_is_proved(const struct newhost *host)
 
 	if (standing.is_linked)
 		return false;
-	/* Members before release 0.15 call nobody a clone. */
+	/* The members may not have heard from this host yet. */
 	return standing.is_called_clone ||
 	       (!ports_address_is_local(self->address) && answers_at(self));
 }

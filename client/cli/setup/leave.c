@@ -275,7 +275,7 @@ static int set_keys_aside(const struct newhost *host)
 	return status;
 }
 
-/* Releases before 0.15 took such a directory over. */
+/* An earlier release may have left its own owner and mode on the directory. */
 static void tell_if_shared(const struct config *config)
 {
 	char example[NAME_MAX + 1];

@@ -176,8 +176,8 @@ enum rfs_err meta_decode(struct bytes value, struct meta *meta)
 	return RFS_ERR_OK;
 }
 
-/* Returns the oldest version that can hold this record. So an earlier release
- * can read a state that uses none of the newer features. */
+/* Returns the oldest version that can hold this record. So the same log gives
+ * the same record in every release. */
 static uint32_t version_for(const struct meta *meta)
 {
 	if (meta->history.last_tag)

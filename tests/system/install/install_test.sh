@@ -14,10 +14,7 @@ before_end() {
 	ok "and stops" $?
 }
 
-# The line by which "make install" knows the umount.fuse of earlier releases.
-mkdir -p "$D/usr/sbin" "$W/opt/usr/sbin"
-# shellcheck disable=SC2016 # the text of that script
-echo 'exec "${0%/*}/umount.fuse.raftfs" "$mountpoint" "$@"' >"$D/usr/sbin/umount.fuse"
+mkdir -p "$W/opt/usr/sbin"
 echo "of another project" >"$W/opt/usr/sbin/umount.fuse"
 
 make B="$B" DESTDIR="$D" PREFIX=/usr install >"$W/install.log" 2>&1
@@ -40,7 +37,7 @@ for helper in mount.raftfs umount.fuse.raftfs; do
 	ok "$helper is where util-linux looks, and knows its program" $?
 done
 [ ! -e "$D/usr/sbin/umount.fuse" ]
-ok "other FUSE file systems get no helper, and an earlier one is removed" $?
+ok "other FUSE file systems get no helper" $?
 hook=$D/usr/lib/systemd/system-sleep/raftfs
 [ -x "$hook" ] && grep -q '"/usr/bin/raftfs-mount"' "$hook"
 ok "the sleep hook is where systemd looks, and knows its program" $?
