@@ -13,8 +13,6 @@ import sys
 import zlib
 from collections.abc import Iterable, Iterator
 
-from changes import releases
-
 CI, RELEASE, CAMPAIGN = TIERS = ("ci", "release", "campaign")
 
 
@@ -232,9 +230,10 @@ def system_tests() -> Iterator[Job]:
         if mark not in MARKS:
             sys.exit(f"tests/system/times.txt: {name} has the unknown mark {mark}")
         tier, part = MARKS[mark]
+        build = "build-too-old" if mark == "older" else "build-earlier"
         yield dataclasses.replace(system_job(name, tier, part),
                                   returns_with=(*own_files(tests[name]), f"tests/system/programs/{name}.", *paths),
-                                  needs=("build-earlier",) if part and "build_earlier" in read(tests[name]) else ())
+                                  needs=(build,) if "build_earlier" in read(tests[name]) else ())
 
 
 def advice() -> Iterator[Job]:
@@ -279,17 +278,15 @@ def modes() -> Iterator[Job]:
 
 
 def upgrades() -> Iterator[Job]:
-    """Nodes of a release before the oldest peer cannot run beside this one, so they have another test."""
+    """upgrade_test.sh has the previous release, and the tests with the mark "older" the one before it."""
     yield Job("build-earlier", CI, "builds", "nice -n 10 bash tests/runner/earlier.sh", "long", "step", seconds=900)
-    commits = releases()
-    oldest_peer = commits.index(re.findall(r"^OLDEST_PEER=(\w+)", read("tests/system/lib/releases.sh"), re.M)[0])
-    for at, commit in enumerate(commits):
-        test = "old_nodes" if at < oldest_peer else "upgrade"
+    too_old = re.findall(r"^TOO_OLD=(\w+)", read("tests/system/lib/releases.sh"), re.M)[0]
+    yield Job("build-too-old", RELEASE, "builds", f"nice -n 10 bash tests/runner/earlier.sh {too_old}", kind="step",
+              seconds=900)
+    # Clients of the first commit name no release, and those of the second no cluster.
+    for commit in ("6dcb9b6", "83b299d"):
         yield Job(f"upgrade-{commit}", CAMPAIGN, "alone",
-                  f"env EARLIER={commit} bash tests/system/install/{test}_test.sh", seconds=200)
-        if at > oldest_peer:
-            yield Job(f"hosts-{commit}", CAMPAIGN, "alone",
-                      make(f"check-hosts EARLIER={commit} PARTS='build earlier upgrade'"), seconds=2400)
+                  f"env EARLIER={commit} bash tests/system/install/old_nodes_test.sh", seconds=200)
 
 
 # --- real counterparts

@@ -147,10 +147,10 @@ class EachCheckHasATier(unittest.TestCase):
         self.assertTrue(all(parts))
         self.assertCountEqual([name for part in parts for name in part], mutants.MUTANTS)
 
-    def test_each_release_is_upgraded(self):
-        releases = changes.releases()
-        self.assertEqual(words(r'EARLIER=(\w+) bash'), set(releases))
-        self.assertEqual(words(r'check-hosts EARLIER=(\w+)'), set(releases[releases.index('83b299d') + 1:]))
+    def test_stopped_upgrades_begin_at_releases(self):
+        commits = words(r'EARLIER=(\w+) bash')
+        self.assertTrue(commits)
+        self.assertLess(commits, set(changes.releases()[:-1]))
 
     def test_the_checks_that_only_arguments_name(self):
         in_ci = [job.command for job in JOBS if job.tier == catalog.CI]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Build the programs of an earlier release, once, into $B/earlier/COMMIT/build.
 #
-#   B=build bash tests/runner/earlier.sh [COMMIT]     by default, the oldest release that may be a peer
+#   B=build bash tests/runner/earlier.sh [COMMIT]     by default, the previous release
 set -eu
 # shellcheck source=tests/system/lib/releases.sh
 . tests/system/lib/releases.sh

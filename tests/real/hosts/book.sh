@@ -42,11 +42,9 @@ make_hosts() { # new|earlier-COMMIT
 	for n in 1 2 3 4; do make_host $n "$1" || return 1; done
 }
 
-# Like a person with an editor, fill in the keys and `self`. The release 0.2.0
-# has no default ports.
+# Like a person with an editor, fill in the keys and `self`.
 write_conf() {
 	local n key
-	sed -i 's/  key =/ raft_port = 7101 storage_port = 7102 time_port = 7103&/' "$W/raftfs.conf"
 	for n in 1 2 3 4; do
 		key=$(grep -soE '[A-Za-z0-9+/]{43}=' "$W/said$n") &&
 			sed -i "s|KEY-OF-${names[n]}|$key|" "$W/raftfs.conf"

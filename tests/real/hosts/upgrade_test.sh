@@ -12,14 +12,7 @@
 need_earlier_commit
 must "the part \"earlier\" has left its packages" ls "$HOSTS/earlier-$EARLIER"
 
-# On Debian 13 the release 0.2.0 serves files, but its clock does not work.
-is_healthy() {
-	if [ "$RELEASE" != bookworm ] && [ -z "${upgraded:-}" ]; then
-		on "$1" 'raftfs -t 5 ls /'
-	else
-		on "$1" 'raftfs status'
-	fi
-}
+is_healthy() { on "$1" 'raftfs status'; } # N
 
 must "four bare hosts boot" make_hosts "earlier-$EARLIER"
 run_block "$(block 'Quick start' 1 | head -n 2)"
@@ -31,7 +24,6 @@ ok "it stores a tree, and services write to it" $?
 
 for n in 1 2 3; do offer_packages $n new; done
 follow Upgrade
-upgraded=1
 version=$(sed -n '1s/.*(\(.*\)-.*/\1/p' debian/changelog)
 for n in 1 2 3; do
 	# shellcheck disable=SC2016 # for the host's shell

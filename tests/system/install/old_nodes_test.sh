@@ -1,49 +1,70 @@
 #!/usr/bin/env bash
-# A cluster that is too old for a rolling upgrade is upgraded with all nodes stopped. Its
-# mount and its command go on. EARLIER names the commit.
+# A cluster that is too old for a rolling upgrade is upgraded with all nodes stopped. Its programs
+# and this release's refuse each other. EARLIER names the commit, which must have remote clients.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
-
-EARLIER=${EARLIER:-4508195} # the last one without quotas
+wanted=${EARLIER:-}
 # shellcheck source=tests/system/lib/releases.sh
 . tests/system/lib/releases.sh
+# shellcheck source=tests/system/lib/fails.sh
+. tests/system/lib/fails.sh
+# shellcheck source=tests/system/lib/held.sh
+. tests/system/lib/held.sh
+
+needs_fuse
+EARLIER=${wanted:-$TOO_OLD}
 build_earlier
 W+=-$EARLIER
 
-extra_conf='supervisor { bpf = false }' # the earlier build has no probes
-world 3
-for n in 1 2 3; do programs[$n]=$earlier/build; done
+earlier_world
 start 1 2 3
-old_rfs() { "$earlier/build/raftfs" -s "$W/n$1/run/files.sock" "${@:2}"; } # N argument...
 lists() { old_rfs "$1" ls /; } # N
-wait_until 60 for_each lists 1 2 3
-ok "a cluster of the earlier version serves" $?
-if [ -c /dev/fuse ]; then
-	mkdir "$W/m"
-	mounts+=("$W/m")
-	"$earlier/build/raftfs-mount" "$(sockets_from 1)" "$W/m"
-	ok "so does its mount" $?
-else
-	skip "the mount of the earlier version" "no /dev/fuse"
-fi
-head -c 1M /dev/urandom | old_rfs 1 put - /cut 2>/dev/null
-[ ! -c /dev/fuse ] || truncate -s 100 "$W/m/cut"
+old_mount() { "$earlier/build/raftfs-mount" "$W/n$1/run/files.sock" "$W/$2"; } # N name
+mkdir "$W"/{m,logs,lost,forgotten} && mounts+=("$W"/{m,lost,forgotten})
+for number in {1..8}; do echo "log $number" >"$W/logs/log$number"; done
+wait_until 60 for_each lists 1 2 3 && old_mount 1 m && cp -r "$W/logs" "$W/m" &&
+	head -c 1M /dev/urandom | old_rfs 1 put - /cut 2>/dev/null && truncate -s 100 "$W/m/cut" && umount "$W/m"
+ok "a cluster of $EARLIER stores files" $?
 
+# --- this release beside the old nodes
+nodes_first='node runs a release before 0.25.0; upgrade the nodes first'
+fails_as 1 "$nodes_first" rfs 1 ls / && fails_as 1 "$nodes_first" rfs 1 mkdir /new &&
+	fails_as 1 "$nodes_first" far_rfs "$B" mkdir /new && omits new lists 1
+ok "a new command refuses these nodes, also from another host" $?
+fails_as '[1-9][0-9]?' "$nodes_first" "$B/raftfs-mount" "$W/n1/run/files.sock" "$W/m" && ! mountpoint -q "$W/m"
+ok "so does a new mount" $?
 stop 1
 refuses_start 1
-ok "this release does not start beside them" $?
+ok "a new node does not start beside them" $?
 start 1
 wait_until 30 lists 1
 ok "the earlier release starts again" $?
 
-says() { grep -qF "$1" <<<"$(rfs 1 status)"; } # text
+# --- two mounts are forgotten. The first one meets another cluster, whose files have its inode numbers (M10).
+old_mount 1 lost && hold lost mount "$W/lost/logs" && goes_on_with lost &&
+	old_mount 2 forgotten && hold forgotten mount "$W/forgotten/logs" && goes_on_with forgotten
+ok "programs have files open on its mounts" $?
 stop 1 2 3
 programs[1]=$B programs[2]=$B
+mkdir "$W/aside" && mv "$W/n1/"{data,raftfs.conf} "$W/aside" && mkdir "$W/n1/data" &&
+	FOUNDERS=1 node_conf 1 >"$W/n1/raftfs.conf" && start 1 && wait_until 60 serving 1 && make_theses 1 &&
+	wait_until 60 gets_eio lost && theses_are_sound 1
+ok "an old mount changes nothing in another cluster" $?
+stop 1 && rm -r "$W/n1/data" && mv "$W/aside"/* "$W/n1"
+
+# --- the upgrade
 start 1 2
-wait_until 60 serving 1 2 && rfs 1 quota set user=1000 bytes=1GiB && rfs 2 lock /turn true
-ok "after a stop of all nodes, a majority has quotas and locks" $?
+wait_until 60 serving 1 2 && rfs 1 quota set user=1000 bytes=1GiB && rfs 2 lock /turn true &&
+	rfs 1 snapshot window default && says 'cluster version 31'
+ok "after a stop of all nodes, a majority has all features" $?
+too_old='this program is of a release before 0.25.0'
+wait_until 60 gets_eio forgotten && grep -q "is refused: $too_old" "$W"/n[12]/log
+ok "the forgotten mount is refused, and its node says why" $?
+fails_as 1 "$too_old" old_rfs 1 mkdir /old && fails_as 1 "$too_old" far_rfs "$earlier/build" mkdir /old &&
+	finds_no_file rfs 1 stat /old
+ok "an old command is told to upgrade, also on another host" $?
 start 3
-wait_until 30 says 'n3 runs a release before 0.15.1'
+wait_until 30 says 'n3 runs a release before 0.25.0'
 ok "a forgotten node is refused" $?
 stop 2 && start 2 && wait_until 60 serving 2
 ok "it prevents no restart" $?
@@ -51,16 +72,12 @@ load 1
 stop 3
 programs[3]=$B
 start 3
-wait_until 60 serving && wait_until 30 says 'cluster version 31' && for_each lists 1 2 3
-ok "after its upgrade the cluster has the newest version, and the earlier command works" $?
+wait_until 60 serving && wait_until 60 rfs 3 status
+ok "after its upgrade the cluster is healthy" $?
 
-if [ -c /dev/fuse ]; then
-	echo "through it all" >"$W/m/note" && [ "$(rfs 2 cat /note)" = "through it all" ]
-	ok "the mount of the earlier version goes on" $?
-	is_compacted() { ! find "$W"/n?/data/storaged/chunks -size +1000k | grep .; }
-	wait_until 60 is_compacted && [ "$(wc -c <"$W/m/cut")" = 100 ]
-	ok "the space of a file that it cut comes back" $?
-	umount "$W/m"
-fi
+is_compacted() { ! find "$W"/n?/data/storaged/chunks -size +1000k | grep .; }
+rfs 1 snapshot window off && "$B/raftfs-mount" "$W/n3/run/files.sock" "$W/m" && [ "$(wc -c <"$W/m/cut")" = 100 ] &&
+	grep -q '^log 8' "$W/m/logs/log8" && wait_until 60 is_compacted
+ok "a new mount has the files, and the space of the one that was cut comes back" $?
 prove_load
 ok "nothing acknowledged is lost, on any node" $?

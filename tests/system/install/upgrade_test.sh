@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# A cluster of a release is upgraded node by node, and then its mounts, while programs
-# write through them. A node can go back until the last one is upgraded. EARLIER names the
-# commit; by default it is the oldest release that may run beside this one.
+# A cluster of the previous release is upgraded node by node, and then its mounts, while
+# programs write through them. A node can go back.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/releases.sh
@@ -11,10 +10,7 @@
 
 needs_fuse
 build_earlier
-W+=-$EARLIER
-knows() { "$earlier/build/raftfs-mount" --help 2>&1 | grep -e "$1" >/dev/null; } # option
-kinds=(rw)
-! knows '-o lease' || kinds+=('lease,commit=5')
+kinds=(rw fast)
 
 # One descriptor stays open through the whole upgrade.
 write_lines() { # kind
@@ -31,12 +27,9 @@ write_lines() { # kind
 has_written() { [ "$(wc -l <"$W/$1.lines")" -ge "$2" ]; } # kind count
 goes_on() { wait_until 10 has_written "$1" $(($(wc -l <"$W/$1.lines") + 20)); } # kind
 
-extra_conf='supervisor { bpf = false }' # the earlier build has no probes
-world 3
-for n in 1 2 3; do programs[$n]=$earlier/build; done
+earlier_world
 start 1 2 3
-old_rfs() { "$earlier/build/raftfs" -s "$W/n$1/run/files.sock" "${@:2}"; } # N argument...
-lists() { old_rfs "$1" ls /; }                                             # N
+lists() { old_rfs "$1" ls /; } # N
 wait_until 30 for_each lists 1 2 3 && old_rfs 1 put "$B/raftfs" /large 2>/dev/null
 ok "a cluster of $EARLIER stores a file" $?
 mkdir "$W/backups" && mount -t tmpfs disk "$W/backups" && mounts+=("$W/backups") &&
@@ -44,12 +37,11 @@ mkdir "$W/backups" && mount -t tmpfs disk "$W/backups" && mounts+=("$W/backups")
 ok "and makes a scheduled backup" $?
 earlier_version=$("$earlier/build/raftfs" --version)
 number=${earlier_version##* }
-# n3 will call itself 0.15.0. Beside a release with a cluster version, it is refused and never serves.
-aged_is_up() { [[ $(old_rfs 2 status) = *'n3 runs a release before'* ]] || lists 3; }
+# n3 will call itself 0.24.0. old_nodes_test.sh has the real programs of such releases.
 mkdir "$W/aged" && cp "$earlier"/build/raftfs-* "$W/aged" &&
-	LC_ALL=C sed -i "s/${number//./[.]}/0.15.0/g" "$W/aged/raftfs-raftd" &&
-	stop 1 3 && programs[3]=$W/aged && start 3 && wait_until 30 aged_is_up && refuses_start 1
-ok "this release does not start beside a node that calls itself 0.15.0" $?
+	LC_ALL=C sed -i "s/${number//./[.]}/0.24.0/g" "$W/aged/raftfs-raftd" &&
+	stop 1 3 && programs[3]=$W/aged && start 3 && wait_until 30 lists 3 && refuses_start 1
+ok "this release does not start beside a node that calls itself 0.24.0" $?
 stop 3
 programs[3]=$earlier/build
 start 1 3
@@ -79,9 +71,10 @@ upgrade() { # N...
 		ok "n$n is upgraded, and they go on" $?
 	done
 }
-says() { grep -q "$1" <<<"$(rfs 1 status)"; } # pattern
 in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
 
+far_rfs "$B" put "$B/raftfs" /far && rfs 3 cat /far | cmp - "$B/raftfs"
+ok "upgraded clients use the nodes of $EARLIER" $?
 upgrade 1 2
 if [ "$earlier_version" = "$("$B/raftfs" --version)" ]; then
 	skip "status tells which node has which version" "both are $earlier_version"
@@ -89,25 +82,12 @@ else
 	wait_until 30 says 'upgrade:.* on n1 n2, .* on n3'
 	ok "status tells which node has which version" $?
 fi
-if ! grep -q DateVote "$earlier/proto/control.proto"; then
-	! rfs 1 clock set now 2>"$W/said" && grep -q 'n3 runs an earlier release' "$W/said"
-	ok "the date cannot be set beside a node that would undo it" $?
-fi
-if ! grep -q OP_VERSIONS "$earlier/proto/files.proto"; then
-	! rfs 3 history /large 2>"$W/said" && grep -q 'runs a release before 0.25' "$W/said" && rfs 1 history /large &>/dev/null
-	ok "history says that a node is too old for it, and works on an upgraded one" $?
-fi
 wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
 ok "top shows a node of the earlier version, and works there" $?
 make_leader 1
-if [ "$EARLIER" = "$OLDEST_PEER" ]; then
-	wait_until 30 says 'waits for n3 (needs release' && says 'cluster version 26'
-	ok "the cluster has the version of its oldest member" $?
-else
-	common=$(sed -n 's/^#define COMMAND_VERSION \([0-9]*\)u/\1/p' "$earlier/storaged/core/command.h")
-	wait_until 30 says "cluster version ${common:?}"
-	ok "the cluster has the version of both releases" $?
-fi
+common=$(sed -n 's/^#define COMMAND_VERSION \([0-9]*\)u/\1/p' "$earlier/storaged/core/command.h")
+wait_until 30 says "cluster version ${common:?}"
+ok "the cluster has the version of both releases" $?
 for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
 ok "n2 goes back after an upgraded node has led, and they go on" $?
 upgrade 2
@@ -115,10 +95,15 @@ upgrade 3
 has_one_version() { ! says upgrade: && says ', version .*, cluster version 31'; }
 wait_until 30 has_one_version && for_each goes_on "${kinds[@]}"
 ok "all nodes run one version, and the earlier mounts go on" $?
-if knows --upgrade; then
-	"$B/raftfs-mount" --upgrade "${kinds[@]/#/$W/}" && for_each goes_on "${kinds[@]}"
-	ok "the mounts are upgraded in place, and they go on" $?
-fi
+far_rfs "$earlier/build" rm /far
+ok "so does a remote client of $EARLIER" $?
+runs_new_program() { # kind
+	local pid
+	pid=$(pgrep -of "raftfs-mount .*$W/$1\$") && [ "/proc/$pid/exe" -ef "$B/raftfs-mount" ]
+}
+"$B/raftfs-mount" --upgrade "${kinds[@]/#/$W/}" && for_each runs_new_program "${kinds[@]}" &&
+	for_each goes_on "${kinds[@]}"
+ok "the mounts are upgraded in place, and they go on" $?
 
 touch "$W/stop"
 is_whole() { # N
@@ -140,17 +125,10 @@ ok "the schedule continues the earlier release's chain, which restores" $?
 stop 3 2 && start 2 && wait_until 60 lists 2 && make_leader 2 && rfs 2 quota set user=1001 bytes=1GiB &&
 	wait_until 30 says 'cluster version 31'
 ok "the version stays after a restart while a node is away" $?
-if [ "$EARLIER" = "$OLDEST_PEER" ]; then
-	programs[3]=$earlier/build
-	start 3
-	wait_until 30 says "n3: refused: release $number is too old"
-	ok "a node cannot go back then, and status says so" $?
-	stop 3
-fi
 stop 1
 programs[3]=$W/aged
 start 3 1
-wait_until 30 says 'n3 runs a release before 0.15.1' && wait_until 30 lists 1 && rfs 1 mkdir /after
+wait_until 30 says 'n3 runs a release before 0.25.0' && wait_until 30 lists 1 && rfs 1 mkdir /after
 ok "a node that is too old is refused when it returns" $?
 
 # --- a new cluster takes the place of this one (M10)
@@ -160,7 +138,5 @@ mkdir "$W/old" && mounts+=("$W/old") && make_logs 1 /logs &&
 	FOUNDERS=1 node_conf 1 >"$W/n1/raftfs.conf" && start 1 && wait_until 60 serving 1 && make_theses 1 &&
 	wait_until 10 gets_eio old && theses_are_sound 1
 ok "a new cluster refuses the earlier release's mount" $?
-if grep -rq --include=mountctl.h MOUNTCTL_STATE "$earlier/client"; then
-	"$B/raftfs-mount" "$W/n1/run/files.sock" "$W/old" && cmp "$W/old/ann/ch1" "$W/theses/ch1"
-	ok "and a mount command replaces it" $?
-fi
+"$B/raftfs-mount" "$W/n1/run/files.sock" "$W/old" && cmp "$W/old/ann/ch1" "$W/theses/ch1"
+ok "and a mount command replaces it" $?
