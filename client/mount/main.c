@@ -263,13 +263,18 @@ static bool use_device(struct mount *mount, const struct options *options)
 	return false;
 }
 
+static void end_fuse_session(struct mount *mount)
+{
+	if (mount->session == NULL)
+		return;
+	fuse_remove_signal_handlers(mount->session);
+	fuse_session_destroy(mount->session);
+}
+
 static void close_mount(struct mount *mount)
 {
 	exclusive_fini(&serving.exclusive);
-	if (mount->session != NULL) {
-		fuse_remove_signal_handlers(mount->session);
-		fuse_session_destroy(mount->session);
-	}
+	end_fuse_session(mount);
 	leases_fini(&mount->leases);
 	inotify_thread_close(&serving.notify);
 	chunk_fds_fini(&mount->chunk_fds);
@@ -353,7 +358,8 @@ static bool mount_if_free(struct mount *mount, const struct options *options,
 	return is_mounted;
 }
 
-static int mount_and_serve(struct mount *mount, const struct options *options, struct mountpoint_old *old)
+static int mount_and_serve(struct mount *mount, const struct options *options,
+			   struct mountpoint_old *old)
 {
 	int status = EXIT_FAILURE;
 
@@ -364,7 +370,8 @@ static int mount_and_serve(struct mount *mount, const struct options *options, s
 		fprintf(stderr,
 			"raftfs-mount: nosymfollow: %s; it needs root\n",
 			strerror(errno));
-	} else if (use_device(mount, options) && enter_background(mount, options)) {
+	} else if (use_device(mount, options) &&
+		   enter_background(mount, options)) {
 		serving_block_signals();
 		watcher_start();
 		return serving_run(&serving);
@@ -395,7 +402,8 @@ static int mount_anew(int argc, char **argv, struct options *options)
 	status = open_mount(mount, options);
 	if (status == EXIT_SUCCESS)
 		status = reach_tree(mount, options);
-	if (status != EXIT_SUCCESS || !mountpoint_is_free(options, mount->fs, &old, &status)) {
+	if (status != EXIT_SUCCESS ||
+	    !mountpoint_is_free(options, mount->fs, &old, &status)) {
 		close_mount(mount);
 		return status;
 	}
@@ -472,9 +480,13 @@ static int mount_again(struct options *options)
 	return status;
 }
 
+/* The mount's process runs this as its child, and shows the first line of the
+ * output. libfuse judges the options that this program does not know. */
 static int try_take_over(void)
 {
-	char **argv = attach_state() ? mountstate_arguments() : NULL;
+	char **argv = upgrade_accepts(getppid()) && attach_state()
+			      ? mountstate_arguments()
+			      : NULL;
 	struct raftfs *fs = NULL;
 	struct options options;
 	int status = EXIT_FAILURE;
@@ -484,12 +496,14 @@ static int try_take_over(void)
 	if (options_parse((int)mountstate->head.argument_count, argv, &options,
 			  &status) &&
 	    take_saved_paths(&options) &&
+	    new_session(&serving.mount, &options) == EXIT_SUCCESS &&
 	    open_cluster(&options, &fs) == EXIT_SUCCESS) {
 		raftfs_set_timeout(fs, TRIAL_WAIT_NS);
 		if (connect_cluster(fs, TRIAL_WAIT_NS) == EXIT_SUCCESS)
 			fputs(HANDOVER_READY, stdout);
 	}
 	raftfs_close(fs);
+	end_fuse_session(&serving.mount);
 	options_free(&options);
 	free(argv);
 	return status;

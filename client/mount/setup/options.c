@@ -42,7 +42,6 @@ static const struct fuse_opt option_table[] = {
 	{"config=%s", offsetof(struct options, config), 0},
 	{"subdir=%s", offsetof(struct options, subdir), 0},
 	{"exclusive", offsetof(struct options, exclusive), 1},
-	FUSE_OPT_KEY("attr_writeback", FUSE_OPT_KEY_DISCARD), /* no effect */
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
 	{"fast", offsetof(struct options, fast), 1},
 	{"lease", offsetof(struct options, lease), 1},
@@ -148,7 +147,6 @@ static void usage(FILE *out)
 		"majority of disks,\n"
 		"                      which they are after so long or fsync "
 		"(0: at once)\n"
-		"  -o attr_writeback   has no effect; use -o fast\n"
 		"  -o sync_dio         do O_DIRECT requests one after the "
 		"other\n"
 		"  -o inotify          raise inotify events for changes made "
@@ -386,7 +384,8 @@ static int check(const struct options *options, int parsed)
 		return EXIT_SUCCESS;
 	}
 	if (options->version) {
-		printf("raftfs-mount " RAFTFS_VERSION ", libfuse %s\n",
+		printf(OPTIONS_BEFORE_RELEASE
+			       RAFTFS_VERSION OPTIONS_AFTER_RELEASE "%s\n",
 		       fuse_pkgversion());
 		return EXIT_SUCCESS;
 	}

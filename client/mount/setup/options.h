@@ -12,6 +12,11 @@
 #define EXIT_USAGE	 2
 #define EXIT_UNREACHABLE 4
 
+/* The line of --version has the release between these two texts. They must not
+ * change, because the next release looks for them in this program's file. */
+#define OPTIONS_BEFORE_RELEASE "raftfs-mount "
+#define OPTIONS_AFTER_RELEASE  ", libfuse "
+
 struct options {
 	/* The argument for raftfs_open(); valid after read_source(). */
 	char *where;

@@ -1,9 +1,12 @@
-/* The caller's side of a hand-over. */
+/* Asks for a hand-over, and checks the release of the mount that gives it. */
 #include "client/mount/setup/upgrade.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,9 +14,12 @@
 #include "client/lib/mountctl.h"
 #include "client/mount/setup/options.h"
 #include "common/units.h"
+#include "common/version.h"
 
 /* More than the mount's own limits for all steps. */
 #define ANSWER_NS (45 * NS_PER_SEC)
+
+#define RELEASE_BYTES 32
 
 struct order {
 	char request[MOUNTCTL_TEXT_BYTES];
@@ -28,6 +34,84 @@ bool upgrade_own_program(char path[PATH_MAX])
 	path[MAX(bytes, 0)] = '\0';
 	return bytes > 0;
 }
+
+/* --- the old program's release --- */
+
+/* Returns false if the program has no line of --version. */
+static bool find_release(const char *program, size_t bytes,
+			 char release[RELEASE_BYTES])
+{
+	static const char before[] = OPTIONS_BEFORE_RELEASE;
+	static const char after[] = OPTIONS_AFTER_RELEASE;
+	const char *const end = program + bytes;
+	const char *at = program;
+
+	while ((at = memmem(at, (size_t)(end - at), before, strlen(before)))) {
+		at += strlen(before);
+		const char *stop =
+			memmem(at, MIN((size_t)(end - at), RELEASE_BYTES),
+			       after, strlen(after));
+
+		if (stop != NULL && *at >= '0' && *at <= '9') {
+			snprintf(release, RELEASE_BYTES, "%.*s",
+				 (int)(stop - at), at);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Neither the shared state nor the control socket names the release. The
+ * program is read and not run, because its libraries may be gone: the upgrade
+ * of a package or of a container replaces them. Returns an errno. */
+static int read_release(pid_t mount, char release[RELEASE_BYTES])
+{
+	char path[32];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "/proc/%d/exe", (int)mount);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno;
+	void *program = fstat(fd, &st) == 0
+				? mmap(NULL, (size_t)st.st_size, PROT_READ,
+				       MAP_PRIVATE, fd, 0)
+				: MAP_FAILED;
+	const int eno = errno;
+
+	close(fd);
+	if (program == MAP_FAILED)
+		return eno;
+	const bool is_found =
+		find_release(program, (size_t)st.st_size, release);
+
+	(void)munmap(program, (size_t)st.st_size);
+	return is_found ? 0 : ENOEXEC;
+}
+
+bool upgrade_accepts(pid_t mount)
+{
+	char release[RELEASE_BYTES] = "";
+	const int eno = read_release(mount, release);
+
+	if (eno != 0)
+		fprintf(stderr,
+			"cannot read the mount's release from /proc/%d/exe: "
+			"%s; unmount it and mount again\n",
+			(int)mount, strerror(eno));
+	else if (version_is_before(release, RAFTFS_OLDEST_PEER))
+		fprintf(stderr,
+			"the mount runs release %s, which is too old; unmount "
+			"it and mount again, or upgrade it "
+			"to " RAFTFS_OLDEST_PEER " first\n",
+			release);
+	else
+		return true;
+	return false;
+}
+
+/* --- the command --- */
 
 static void fail(struct order *order, const char *path, const char *reason)
 {

@@ -11,7 +11,7 @@
 #define ALLOWED                                                                \
 	" ro rw exec noexec suid nosuid dev nodev sync async dirsync"          \
 	" nosymfollow atime noatime nodiratime relatime strictatime lease"     \
-	" nolease nosuspend inotify attr_writeback sync_dio hard soft"         \
+	" nolease nosuspend inotify sync_dio hard soft"                        \
 	" exclusive fast attr_timeout= cache= commit= session= timeout= "
 
 static bool is_allowed(const char *option)

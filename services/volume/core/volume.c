@@ -153,6 +153,25 @@ static bool take_text(const char *value, char *field, size_t bytes)
 	return (size_t)snprintf(field, bytes, "%s", value) < bytes;
 }
 
+/* A record of release 0.25.0 or earlier may have the option attr_writeback. It
+ * had no effect, and would now keep the volume from being mounted. */
+static bool take_options(const char *value, char options[VOLUME_OPTIONS_BYTES])
+{
+	char copy[VOLUME_OPTIONS_BYTES];
+	char *next = copy;
+	size_t used = 0;
+
+	if (!take_text(value, copy, sizeof(copy)))
+		return false;
+	options[0] = '\0';
+	for (const char *option; (option = strsep(&next, ",")) != NULL;)
+		if (strcmp(option, "attr_writeback") != 0)
+			used += (size_t)snprintf(
+				options + used, VOLUME_OPTIONS_BYTES - used,
+				"%s%s", used > 0 ? "," : "", option);
+	return true;
+}
+
 static bool take_field(const char *key, const char *value,
 		       struct volume_record *record)
 {
@@ -166,7 +185,7 @@ static bool take_field(const char *key, const char *value,
 	if (strcmp(key, "existing") == 0)
 		return take_text(value, record->existing, VOLUME_PATH_BYTES);
 	if (strcmp(key, "options") == 0)
-		return take_text(value, record->options, VOLUME_OPTIONS_BYTES);
+		return take_options(value, record->options);
 	if (strcmp(key, "cut") == 0)
 		return take_text(value, record->cut, VOLUME_TOKEN_BYTES);
 	if (strcmp(key, "created_ns") == 0)

@@ -43,7 +43,7 @@ for way in raftfs-mount raftfs fuse.raftfs; do
 	ok "$way hands flags to the kernel${missing:+, but not$missing}" $?
 done
 refuses "cannot be turned off" by raftfs noacl && refuses nonsense by raftfs nonsense &&
-	! is_mounted "$M"
+	refuses "unknown option.*attr_writeback" by raftfs attr_writeback && ! is_mounted "$M"
 ok "options that cannot be followed are refused" $?
 
 refuses "timeout=0: .*hard" by raftfs timeout=0 &&
@@ -110,8 +110,6 @@ for option in commit=5 timeout=1s cache=1MiB attr_timeout=1 inotify dirsync max_
 	refuses "${option%=*}.* cannot be set while mounted" mount -o "remount,$option" "$M"
 	ok "remount refuses $option" $?
 done
-mount -o remount,attr_writeback "$M"
-ok "remount accepts attr_writeback, which has no effect" $?
 mount -o remount,bind,ro "$M" && shows ro && mount -o remount,bind,rw "$M"
 ok "remount,bind works" $?
 umount "$M"

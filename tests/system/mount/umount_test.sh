@@ -125,8 +125,8 @@ lazily_while_open() { # name [command to run it with...]
 	P
 	[ "$(rfs 1 cat "/$1")" = data ] && rfs 1 stat "/$1" | grep -qE '604|rw----r--'
 }
-attach attr_writeback && lazily_while_open open beside_mount
-ok "umount -l commits the data of open files; attr_writeback is accepted" $?
+attach rw && lazily_while_open open beside_mount
+ok "umount -l commits the data of open files" $?
 
 # The helper must be in the client's network namespace, too.
 conf=$W/far.conf attach defaults "$ON" 2 &&

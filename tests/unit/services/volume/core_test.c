@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <stdio.h>
 #include <string.h>
 
 #include "services/volume/core/options.h"
@@ -74,6 +75,28 @@ static enum rfs_err parse(const char *text)
 	return volume_record_parse(text, strlen(text), &record);
 }
 
+static void a_stored_attr_writeback_is_dropped(void **state)
+{
+	static const char *const cases[][2] = {
+		{"attr_writeback", ""},
+		{"attr_writeback,ro", "ro"},
+		{"ro,attr_writeback,commit=5", "ro,commit=5"},
+	};
+	char text[VOLUME_RECORD_BYTES], why[VOLUME_OPTIONS_BYTES];
+	struct volume_record record;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		snprintf(text, sizeof(text), "raftfs-volume=1\noptions=%s\n",
+			 cases[i][0]);
+		assert_int_equal(
+			volume_record_parse(text, strlen(text), &record),
+			RFS_ERR_OK);
+		assert_string_equal(record.options, cases[i][1]);
+		assert_false(volume_options_check(cases[i][0], why));
+	}
+}
+
 static void damaged_and_later_records_are_refused(void **state)
 {
 	(void)state;
@@ -132,6 +155,7 @@ int main(void)
 		cmocka_unit_test(each_name_gets_its_own_valid_id),
 		cmocka_unit_test(no_safe_path_shows_a_record),
 		cmocka_unit_test(the_largest_record_is_read_back),
+		cmocka_unit_test(a_stored_attr_writeback_is_dropped),
 		cmocka_unit_test(damaged_and_later_records_are_refused),
 		cmocka_unit_test(contradictory_requests_are_refused),
 		cmocka_unit_test(a_volume_satisfies_only_its_own_request),
