@@ -78,9 +78,6 @@
 #define MOUNTCTL_QUIET	     "quiet"
 #define MOUNTCTL_REFUSED     "refused "
 
-/* The text with which a mount answers a request that it does not know. */
-#define MOUNTCTL_TOO_OLD "the mount's process is too old for this"
-
 /* A mount includes this text in its answer to a failed "commit" if it keeps
  * trying to send the changes. */
 #define MOUNTCTL_WAITING "changes still wait for a node"
@@ -142,9 +139,8 @@ struct mountctl_link {
 enum mountctl_found {
 	MOUNTCTL_ANSWERS, /* connected; the caller must close link->fd */
 	MOUNTCTL_SILENT,  /* the mount's process is suspended or hangs */
-	/* No connection is possible. The mount's process is dead, is of a
-	 * release without the socket, is in another network namespace, or does
-	 * not trust this user. */
+	/* No connection is possible. The mount's process is dead, is in another
+	 * network namespace, or does not trust this user. */
 	MOUNTCTL_ABSENT,
 };
 
@@ -157,7 +153,7 @@ bool mountctl_ask(const struct mountctl_link *link, const char *request,
 		  char reply[MOUNTCTL_TEXT_BYTES]);
 
 /* Returns true if the mount has stopped, so that it fails all calls; `reason`
- * then says why. A process of an earlier release does not report a stop. */
+ * then says why. */
 bool mountctl_has_stopped(const struct mountinfo *info,
 			  char reason[MOUNTCTL_TEXT_BYTES]);
 

@@ -31,12 +31,12 @@
  * It lies in memory that outlives the process, so its layout is fixed. */
 struct succession {
 	_Atomic uint64_t session; /* the session that was opened last */
-	uint64_t predecessor;	  /* only release 0.10 uses it */
+	uint64_t unused;
 
 	/* These are valid only after succession_freeze(). */
 	uint64_t next_seq;
 	int64_t life_ns;
-	int64_t renewed_boot_ns;
+	int64_t unused_too;
 	uint64_t keeps_files;
 };
 

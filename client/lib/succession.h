@@ -12,8 +12,8 @@
 #include "client/lib/session.h"
 
 /* From now on, records the client's session in *saved, so that another process
- * can continue it. *handed is a second record, for a planned hand-over, in the
- * format that release 0.10 reads too. Call this before any request. */
+ * can continue it. *handed is a second record, for a planned hand-over.
+ * Call this before any request. */
 void succession_follow(struct raftfs *fs, struct succession *handed,
 		       struct saved_session *saved);
 

@@ -19,8 +19,7 @@
 
 #define ASK_AGAIN_US 500000u
 #define LOOK_NS	     (500 * NS_PER_MS)
-#define UPKEEP_NS    (2 * NS_PER_SEC)  /* for a request of the thread */
-#define DRIVER_NS    (10 * NS_PER_SEC) /* for one that a driver causes */
+#define DRIVER_NS    (10 * NS_PER_SEC) /* for a request that a driver causes */
 
 /* --- taking --- */
 
@@ -155,39 +154,18 @@ enum rfs_err exclusive_take_again(struct raftfs *fs)
 
 /* --- the thread --- */
 
-/* A process of 0.10, to which the mount fell back, may have opened the session.
- */
-static bool confirm_session(struct raftfs *fs)
-{
-	char reason[CALL_REASON_MAX];
-
-	if (pthread_mutex_trylock(&fs->shared->opening) != 0)
-		return false;
-	const uint64_t session = session_in_use(fs);
-	const bool is_confirmed =
-		session != 0 &&
-		(session == fs->shared->owner.admitted ||
-		 owner_admit(&fs->shared->owner, &fs->asker, session,
-			     session_deadline_ns(fs), reason) == RFS_ERR_OK);
-
-	pthread_mutex_unlock(&fs->shared->opening);
-	return is_confirmed;
-}
-
-static int64_t keep_up(void *ctx)
+static int64_t retire_first_session(void *ctx)
 {
 	const struct ownership *state = &mountstate->head.ownership;
 	struct exclusive *exclusive = ctx;
 
 	if (state->is_stopped)
 		return -1;
-	struct raftfs brief = session_within(exclusive->mount->fs, UPKEEP_NS);
-
-	if (!exclusive->is_confirmed)
-		exclusive->is_confirmed = confirm_session(&brief);
-	if (exclusive->is_confirmed)
-		end_first_session(exclusive, exclusive->mount->fs);
-	return exclusive->is_confirmed ? -1 : LOOK_NS;
+	/* A session comes into use only once the ownership names it. */
+	if (session_in_use(exclusive->mount->fs) == 0)
+		return LOOK_NS;
+	end_first_session(exclusive, exclusive->mount->fs);
+	return -1;
 }
 
 void exclusive_init(struct exclusive *exclusive, struct mount *mount)
@@ -196,12 +174,12 @@ void exclusive_init(struct exclusive *exclusive, struct mount *mount)
 	mount->fs->shared->owner =
 		owner_of(mount->fs, &mountstate->head.ownership);
 	owner_follow_cluster(&mount->fs->shared->owner);
-	worker_thread_init(&exclusive->thread, keep_up, exclusive);
+	worker_thread_init(&exclusive->thread, retire_first_session, exclusive);
 }
 
 void exclusive_start(struct exclusive *exclusive)
 {
-	if (owner_is_guarded(&exclusive->mount->fs->shared->owner))
+	if (exclusive->first_session != 0)
 		(void)worker_thread_wake(&exclusive->thread);
 }
 

@@ -15,9 +15,6 @@ struct exclusive {
 	 * owner of its root directory. This is that session; 0 once it has
 	 * ended. No change of a file is sent in it. */
 	uint64_t first_session;
-	/* The cluster has confirmed the ownership for this process's
-	 * session. */
-	bool is_confirmed;
 };
 
 /* Each process of the mount calls this once it knows the root directory, and
@@ -35,8 +32,7 @@ int exclusive_take(struct exclusive *exclusive, const char *dir);
  * confirm. Returns LOCKED if another owner is alive. */
 RFS_MUST_USE enum rfs_err exclusive_take_again(struct raftfs *fs);
 
-/* Starts the thread that confirms the ownership for the mount's session, so
- * call it only after fork(2). */
+/* Starts the thread that ends first_session, so call it only after fork(2). */
 void exclusive_start(struct exclusive *exclusive);
 
 /* Answers a volume driver's control request. `verb` is the request's text after

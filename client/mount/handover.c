@@ -195,8 +195,6 @@ static void have_executed(struct handover *handover,
 	head->is_upgrading = true;
 	head->is_handed_over = true;
 	head->is_reviving = target->revives;
-	/* A program of release 0.10 would let this copy become old. */
-	checked_word_set(&head->saved_session.id, CHECKED_WORD_DAMAGED);
 	handover->target = target;
 	pthread_kill(handover->main_thread, REQUESTS_WAKE_SIGNAL);
 	if (handover->is_cancelled)

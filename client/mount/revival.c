@@ -191,7 +191,6 @@ bool revival_resume(const struct mount *mount)
 
 	old_opens_resume(mount->attr_timeout_s > 0);
 	if (revives) {
-		head->version = MOUNTSTATE_VERSION_REVIVED;
 		forget_old_session(head);
 		head->ownership.is_stopped = false;
 	}

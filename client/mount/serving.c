@@ -107,8 +107,9 @@ static void answer_caller(void *ctx, const char *request,
 			 failure);
 	} else {
 		snprintf(reply, MOUNTCTL_TEXT_BYTES,
-			 MOUNTCTL_FAILED MOUNTCTL_TOO_OLD
-			 "; unmount and mount again");
+			 MOUNTCTL_FAILED
+			 "the mount's process is too old for this; unmount "
+			 "and mount again");
 	}
 }
 

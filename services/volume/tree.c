@@ -347,7 +347,8 @@ static enum rfs_err leave_batched(struct walk *walk, struct walk_item *item)
 	return err ? err : fill_bare(batch->fs, &item->to.attr, batch->top.to);
 }
 
-/* False: the cluster refuses batches, and nothing was copied. */
+/* False: the node refuses batches, as for a remote client; nothing was copied.
+ */
 static bool copy_batched(const struct handle *source, uint64_t to,
 			 const atomic_bool *is_stopped, enum rfs_err *err)
 {
@@ -367,8 +368,7 @@ static bool copy_batched(const struct handle *source, uint64_t to,
 	const bool has_begun = batch->has_begun;
 
 	free(batch);
-	return has_begun || (*err != RFS_ERR_NOTSUP &&
-			     *err != RFS_ERR_INVALID && *err != RFS_ERR_PERM);
+	return has_begun || *err != RFS_ERR_PERM;
 }
 
 enum rfs_err tree_copy(struct raftfs *fs, uint64_t from, uint64_t to,

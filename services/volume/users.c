@@ -1,5 +1,5 @@
 /* A mount is an extended attribute of its volume's directory: the name has the
- * session, and the value is the host. Drivers of 0.10 ignore it. */
+ * session, and the value is the host. */
 #include "services/volume/users.h"
 
 #include <inttypes.h>

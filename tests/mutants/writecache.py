@@ -34,8 +34,7 @@ BY_TEST = {
     },
     'client/mount/file/write_cache_test': {
         'cache-overlap-unordered': (BATCH, '|| rangeset_overlap(&a->ranges.set, &b->ranges.set)', ''),
-        'cache-invalid-fails': (QUEUE, 'err != RFS_ERR_NOTSUP && err != RFS_ERR_INVALID', 'err != RFS_ERR_NOTSUP'),
-        'cache-remote-refusal-fails': (QUEUE, '&& err != RFS_ERR_PERM', ''),
+        'cache-refused-deposit-fails': (QUEUE, 'falls_back(&batch->write, err) ||', ''),
         'cache-leaves-holes': (CACHE, 'rangeset_run_start(dirty, index)', 'offset'),
         'cache-file-bytes': (CACHE, 'dirty->bytes > WRITE_CACHE_FILE_BYTES ||', ''),
         'cache-file-ranges': (CACHE, '|| dirty->count > WRITE_CACHE_FILE_RANGES', ''),
@@ -54,7 +53,6 @@ BY_TEST = {
         'cache-room-displaced': (HEADROOM, '|| may_displace', '|| (may_displace && false)'),
         'saved-data-unchecked': (SAVED, 'change->checksum == checksum(change, change->serial) &&', ''),
         'saved-change-missing': (SAVED, 'count >= checked_word_get(list.count)', 'true'),
-        'saved-attributes-dropped': (BATCH, '.set = saved.set,', ''),
         'saved-append-twice': (BATCH, '.saved = &changes->call,', ''),
     },
     'client/mount/cache/page_cache_test': {

@@ -31,7 +31,7 @@ struct ownership {
 	/* The mount has stopped, and none of its changes can still take effect.
 	 */
 	_Atomic uint8_t is_quiet;
-	uint8_t unused; /* releases up to 0.16.0 set it */
+	uint8_t unused; /* may have any value */
 	/* The mount has stopped because its cluster was replaced, so not even a
 	 * remount revives it (M10). */
 	uint8_t is_cluster_lost;

@@ -3,9 +3,7 @@
  *
  * A note is a linked list of records in the shared state. Whenever the process
  * dies, a note is either complete or absent. A note that finds no room is
- * absent too, so its owner must work without it. Release 0.10.0 does not update
- * notes, so after a fall-back to that release a note may be out of date, and
- * its owner may be gone.
+ * absent too, so its owner must work without it.
  *
  * Thread-safe, but one thread at a time uses a note.
  */

@@ -42,6 +42,7 @@ IS_AT(head.session, 224);
 IS_AT(head.init, 288);
 IS_AT(head.arguments, 15140);
 IS_AT(head.upgraded_raw_ns, 47912);
+IS_AT(head.ownership, 47920);
 IS_AT(requests, 65536);
 IS_AT(tickets, 1510014976);
 IS_AT(progress, 1525481608);
@@ -160,13 +161,10 @@ enum rfs_err mountstate_attach(void)
 	if (pread(fd, &start, sizeof(start), 0) != sizeof(start) ||
 	    start.magic != MAGIC)
 		return RFS_ERR_INVALID;
-	if (start.version > MOUNTSTATE_VERSION_REVIVED)
+	if (start.version > MOUNTSTATE_VERSION)
 		return RFS_ERR_NOTSUP;
-	if (fstat(fd, &st) != 0 ||
-	    (size_t)st.st_size < offsetof(struct mountstate, progress))
+	if (fstat(fd, &st) != 0 || (size_t)st.st_size < sizeof(*mountstate))
 		return RFS_ERR_INVALID;
-	if ((size_t)st.st_size < sizeof(*mountstate) && !set_size(fd))
-		return RFS_ERR_NOMEM;
 	return map(fd);
 }
 
@@ -194,6 +192,7 @@ static void add_free(struct array *array, struct any_record *record)
 
 void mountstate_resume(void)
 {
+	mountstate->head.version = MOUNTSTATE_VERSION;
 	for (size_t kind = 0; kind < MOUNTSTATE_KINDS; kind++) {
 		struct array *array = &arrays[kind];
 

@@ -6,8 +6,9 @@
  * word is cleared. A record is written before the kernel gets the reply that
  * needs it.
  *
- * All later releases must read this layout. They may use spare bytes, in which
- * 0 means "not known", and append arrays. Any other change needs a new version.
+ * The next release must read this layout, and the previous one reads it after a
+ * fall-back. A release may use spare bytes, in which 0 means "not known". Bytes
+ * named `unused` may have any value.
  *
  * A process has one mount, so the state is global.
  */
@@ -29,12 +30,8 @@
 /* This environment variable has the descriptor of the memory file that holds
  * the mount's state. */
 #define MOUNTSTATE_VARIABLE "RAFTFS_MOUNT_STATE"
-#define MOUNTSTATE_VERSION  1u
-/* The state gets this version once a remount has made a stopped mount serve
- * again. The layout is the same as in version 1. Releases before 0.23.0 must
- * refuse such a state: files that were open before the remount must fail, and
- * those releases would serve them. */
-#define MOUNTSTATE_VERSION_REVIVED 2u
+/* Version 1, which the previous release also writes, has the same layout. */
+#define MOUNTSTATE_VERSION 2u
 
 #define MOUNTSTATE_REQUESTS_MAX	   (1u << 16)
 #define MOUNTSTATE_OPENS_MAX	   (1u << 22)
@@ -113,9 +110,7 @@ struct mountstate_open {
 	/* The id of the last fsync request on this description that was
 	 * answered with an error. */
 	uint64_t told_by;
-	/* Only release 0.10.0 uses told_by_fsync and told_by_close. */
-	uint64_t told_by_fsync;
-	uint64_t told_by_close;
+	uint64_t unused[2];
 	/* How many losses of written data the mount had counted when the field
 	 * `stop` was last updated. It is a copy of loss_cursor.count. */
 	_Atomic uint64_t loss_count;
@@ -131,10 +126,8 @@ struct mountstate_open {
 	 * program gave O_DIRECT. */
 	uint8_t is_direct;
 	union {
-		/* Only for a directory: the value that `object` had when the
-		 * state of its listing was last saved (dir_notes.h). Release
-		 * 0.10.0 changes `object` without saving that state. So if the
-		 * two fields differ, the saved state is out of date. */
+		/* For a directory: a copy of `object`. Always set with a note
+		 * (dir_notes.h): the previous release reads it. */
 		void *noted_object;
 		int32_t opener; /* for a file: the process that opened it */
 	};
@@ -143,10 +136,7 @@ struct mountstate_open {
 /* An inode that is open: file/files.h. */
 struct mountstate_file {
 	_Atomic uint64_t ino;
-	/* Only release 0.10.0 uses this field and the next two. */
-	_Atomic uint64_t failure_count;
-	uint32_t last_failure;
-	uint8_t is_failure_seen;
+	uint8_t unused[13];
 	/* The file has written data that the cluster may lack. */
 	_Atomic uint8_t is_dirty;
 	uint8_t is_pinned;
@@ -185,9 +175,8 @@ struct mountstate_lock {
 /* Extends the mountstate_lock that has the same array index. These fields are
  * only shown to users. */
 struct mountstate_locker {
-	/* The low bits of the generation in the matching mountstate_lock. If
-	 * the two do not match, this record is outdated and its other fields
-	 * are not valid. */
+	/* The low bits of the generation in the matching mountstate_lock.
+	 * Always set: the previous release reads it. */
 	uint32_t generation;
 	uint32_t uid;
 	/* When the lock was taken, by caller_now_sec(); 0 if unknown. */
@@ -204,7 +193,7 @@ struct mountstate_inode {
 	/* The kernel's lookup count. After a crash this value may be too
 	 * high. */
 	uint64_t lookups;
-	uint16_t untold; /* used only by release 0.10.0 */
+	uint16_t unused;
 	uint8_t is_dir;
 	uint8_t parent_high; /* bits 32 to 39 of the parent's inode number */
 	uint32_t parent_low;
@@ -338,9 +327,7 @@ struct mountstate_head {
 	/* The watcher's descriptor of the program file that ran before the last
 	 * upgrade; 0 if there is none. */
 	int32_t fallback_fd;
-	/* Set if the program of fallback_fd is an old release that keeps no
-	 * copies of uncommitted changes, so that its crash loses them. */
-	uint32_t is_fallback_lossy;
+	uint32_t unused;
 	int64_t upgraded_raw_ns;
 	struct ownership ownership;
 
@@ -384,8 +371,6 @@ struct mountstate {
 	struct mountstate_inode inodes[MOUNTSTATE_INODES_MAX];
 	struct tickets_copy tickets;
 	struct losses_copy losses;
-
-	/* The state of release 0.10 ends here. */
 	struct mountstate_progress progress[MOUNTSTATE_REQUESTS_MAX];
 	struct mountstate_change changes[MOUNTSTATE_CHANGES_MAX];
 	uint8_t to_page_boundary[65400];

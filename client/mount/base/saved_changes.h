@@ -112,8 +112,7 @@ void saved_changes_resume(bool has_crashed);
 
 /* Sets *changes to the changes of a list, oldest first and linked as by
  * common/list.h, and sets the list's count. Returns false, and drops all
- * changes of the list, if a change or the count is damaged. The same happens if
- * the previous process was of release 0.10, which saves no count. */
+ * changes of the list, if a change or the count is damaged. */
 RFS_MUST_USE bool saved_changes_take(struct saved_changes_list list,
 				     struct mountstate_change **changes);
 

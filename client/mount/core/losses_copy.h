@@ -8,7 +8,6 @@
 
 struct losses_image {
 	uint64_t count;
-	/* Unused; it stays because releases before 0.16 read it. */
 	uint64_t unused;
 	uint64_t range_first_ino;
 	uint64_t range_last_ino;
@@ -17,7 +16,6 @@ struct losses_image {
 	struct {
 		uint64_t ino;
 		uint64_t number;
-		/* Release 0.10.0 reads the next four bytes as one flag. */
 		uint8_t is_unreported;
 		uint8_t is_unheard;
 		uint8_t has_unknown_writer;
@@ -34,10 +32,7 @@ struct losses_copy {
 	 * switch. */
 	_Atomic uint64_t image_index;
 	struct losses_image images[2];
-
-	/* Releases before 0.16 list the inodes with delegated changes here. */
-	uint64_t has_risks[2];
-	uint64_t risks[1u << 18];
+	uint64_t unused[2 + (1u << 18)];
 };
 
 #endif

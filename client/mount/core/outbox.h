@@ -16,9 +16,8 @@
 
 #include "storaged/core/command.h"
 
-/* Consecutive writes are merged up to this size. A larger write is allowed only
- * if the cluster has said that it accepts large batches (long_batches in its
- * reply). */
+/* Consecutive writes are merged up to this size. A single write may be larger.
+ */
 #define OUTBOX_WRITE_BYTES_MAX (128u * 1024)
 
 /* A batch of commands ("parts"), which becomes one entry of the log. */

@@ -1,8 +1,7 @@
 /* Tells the node, for `raftfs status`, that the whole mount has stopped, or on
  * which files calls fail because data was lost. A thread repeats the report as
- * long as it is true, because the node forgets it when the connection closes. A
- * node before 0.16.0 shows a stopped mount as a stopped file, and a still
- * earlier one refuses the report. */
+ * long as it is true, because the node forgets it when the connection closes.
+ */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 #define RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 

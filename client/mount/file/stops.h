@@ -72,8 +72,7 @@ struct stops {
 };
 
 void stops_init(struct stops *stops);
-/* Restores the records of lost data from the shared state, also if a process of
- * release 0.10.0 has written them. */
+/* Restores the records of lost data from the shared state. */
 void stops_attach(struct stops *stops);
 /* The functions in *effects are called only between stops_start() and
  * stops_stop(). */

@@ -12,8 +12,6 @@
 #include "common/list.h"
 #include "common/os/log.h"
 
-/* A cluster that refused ranges is asked again after this time. */
-#define PLAIN_NS (10 * NS_PER_SEC)
 #define RETRY_NS (100 * NS_PER_MS) /* from the second failure on */
 
 /* Each attempt of a command that waits for a holder can be a log entry. */
@@ -24,8 +22,7 @@
 
 #define TO(state) (1u << WRITE_BATCH_##state)
 
-static _Atomic unsigned int in_flight; /* commands of all files */
-static _Atomic int64_t plain_until_raw_ns;
+static _Atomic unsigned int in_flight;	   /* commands of all files */
 static _Atomic int64_t held_up_try_raw_ns; /* of the next such attempt */
 
 bool write_queue_is_held_up(const struct write_queue *queue)
@@ -33,11 +30,6 @@ bool write_queue_is_held_up(const struct write_queue *queue)
 	const int64_t until_ns = queue->held_up_until_raw_ns;
 
 	return until_ns != 0 && clock_raw_ns() < until_ns;
-}
-
-bool write_queue_must_be_plain(void)
-{
-	return plain_until_raw_ns != 0 && clock_raw_ns() < plain_until_raw_ns;
 }
 
 static void set_state(struct write_queue *queue, struct write_batch *batch,
@@ -100,20 +92,15 @@ static void divide(struct write_queue *queue, struct write_batch *batch)
 	}
 }
 
-/* True: the node takes this user's data only in plain writes. */
+/* True for a long append whose deposits the node has refused. On a node, only
+ * root may make deposits. */
 static bool falls_back(const struct change_write *write, enum rfs_err err)
 {
-	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_INVALID &&
-	    err != RFS_ERR_PERM)
+	if (err != RFS_ERR_PERM || write->data.bytes <= RAFTFS_WINDOW_BYTES)
 		return false;
-	if (write->data.bytes > RAFTFS_WINDOW_BYTES)
-		log_warn("inode %" PRIu64
-			 ": an append of more than 1 MiB is divided: %s",
-			 write->ino, rfs_err_text(err));
-	else if (!change_write_is_plain(write))
-		plain_until_raw_ns = clock_raw_ns() + PLAIN_NS;
-	else
-		return false;
+	log_warn("inode %" PRIu64
+		 ": an append of more than 1 MiB is divided: %s",
+		 write->ino, rfs_err_text(err));
 	return true;
 }
 
@@ -218,9 +205,7 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 		       struct write_batch *batch)
 {
-	const bool has_stamp = queue->sends_stamps &&
-			       batch->write.set.set == 0 &&
-			       !write_queue_must_be_plain();
+	const bool has_stamp = queue->sends_stamps && batch->write.set.set == 0;
 
 	struct holder_wait wait = {.is_known = write_queue_is_held_up(queue)};
 	struct raftfs yielding = *fs;

@@ -66,10 +66,6 @@ bool write_queue_is_held_up(const struct write_queue *queue);
  * again. */
 int64_t write_queue_retry_raw_ns(const struct write_queue *queue);
 
-/* Returns true if the cluster has recently refused a command with several
- * ranges, so that plain writes must be sent. */
-bool write_queue_must_be_plain(void);
-
 /* Appends a batch; never waits. is_sent says that the previous process of the
  * mount has already sent it. */
 void write_queue_add(struct write_queue *queue, struct write_batch *batch,

@@ -3,7 +3,6 @@
 
 #include "client/mount/base/opens.h"
 #include "common/check.h"
-#include "common/claims.h"
 
 static void give_all(struct mountstate_lock *record)
 {
@@ -119,7 +118,5 @@ struct saved_owner saved_locks_owner_of(const struct mountstate_lock *record)
 	const struct mountstate_locker *more =
 		&mountstate->lockers[record - mountstate->locks];
 
-	if (more->generation != (uint32_t)record->generation)
-		return (struct saved_owner){record->handle, CLAIMS_NO_UID, 0};
 	return (struct saved_owner){record->handle, more->uid, more->since_sec};
 }

@@ -181,18 +181,16 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 void dir_resume(struct mountstate_open *record)
 {
-	const bool is_noted = record->noted_object == record->object;
-
 	record->object = new_dir();
 	CHECK(record->object != NULL);
-	record->noted_object = is_noted ? record->object : NULL;
+	record->noted_object = record->object;
 }
 
 bool dir_adopt(struct mountstate_note *note)
 {
 	const struct mountstate_open *record = opens_find(note->owner);
 
-	if (record == NULL || !record->is_dir || record->noted_object == NULL ||
+	if (record == NULL || !record->is_dir ||
 	    note->bytes < sizeof(struct dir_start))
 		return false;
 	struct dir *dir = record->object;

@@ -106,9 +106,7 @@ const char *volume_spec_conflict(const struct volume_spec *spec,
 				 const struct volume *volume);
 
 /* Writes the record as lines of key=value, and returns the length. A snapshot
- * whose data is not copied yet (record->cut) is marked as format 2, which
- * drivers of release 0.10 refuse. Without the mark, they would see no data and
- * treat the snapshot as deleted. */
+ * whose data is not copied yet (record->cut) is marked as format 2. */
 size_t volume_record_format(const struct volume_record *record,
 			    char text[VOLUME_RECORD_BYTES]);
 

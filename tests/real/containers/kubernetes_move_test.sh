@@ -1,17 +1,13 @@
 #!/usr/bin/env bash
-# The volumes of running pods move from the manifests of an earlier release to the driver on
-# the host. They then outlast the steps of the killall script of k3s.
+# The volumes of running pods move from the driver in a pod to the driver on the host.
+# They then outlast the steps of the killall script of k3s.
 DRIVER=pod
 # shellcheck source=tests/real/containers/kubernetes.sh
 . "$(dirname "$0")/kubernetes.sh"
-# shellcheck source=tests/system/lib/releases.sh
-. tests/system/lib/releases.sh
 
-# shellcheck disable=SC2001 # the pattern ends with its line
-install_earlier() {
-	kube label node n1 raftfs.csi/controller=true &&
-		sed "s|localhost/raftfs:.*|$(grep -o 'localhost/raftfs:.*' contrib/kubernetes/in-pod.yaml)|" \
-			<<<"$manifests" | kube apply -f - && wait_until 30 is_registered 1 n1
+install_in_pod() {
+	kube label node n1 raftfs.csi/controller=true && kube apply -f contrib/kubernetes/driver.yaml &&
+		kube apply -f contrib/kubernetes/in-pod.yaml && wait_until 30 is_registered 1 n1
 }
 
 start_saver() { # pod
@@ -41,14 +37,10 @@ kill_all() {
 	done
 }
 
-if ! manifests=$(git show "$OLDEST_PEER:contrib/kubernetes/driver.yaml"); then
-	skip "$TEST" "needs the commit $OLDEST_PEER from the history of this tree"
-	exit 0
-fi
 cluster 1
 busybox_image sqlite3 && public_images || exit 1
 succeeds "Kubernetes starts" start_kubernetes 1 || exit 1
-succeeds "the earlier manifests install the driver in a pod" install_earlier || exit 1
+succeeds "the manifests install the driver in a pod" install_in_pod || exit 1
 start_host_driver 1
 succeeds "the driver on the host waits for it" wait_until 10 grep 'another driver' "$W/h1/driver.log"
 succeeds "pods get their volumes meanwhile" start_workloads || exit 1

@@ -49,7 +49,7 @@ struct tree {
 	_Atomic bool holds_streams;
 	_Atomic uint32_t held_count;
 	_Atomic uint32_t refuse_writes; /* the error for writes, or 0 */
-	/* The error for WRITE_RANGES, or 0. An older node answers NOTSUP. */
+	/* The error for WRITE_RANGES, or 0. */
 	_Atomic uint32_t refuse_ranges;
 	/* WRITE_RANGES requests, also refused ones */
 	_Atomic int range_writes;
@@ -66,8 +66,8 @@ struct tree {
 	_Atomic int torn;
 	struct tree_stored stored[TREE_STORED];
 	uint16_t stored_count;
-	/* If set, data that is sent ahead of its WRITE is refused, as by an
-	 * older node. */
+	/* If set, data that is sent ahead of its WRITE is refused, as for a
+	 * user other than root. */
 	_Atomic bool cannot_deposit;
 	/* The number of coming writes that fail with NOT_STORED, as if the
 	 * server had lost their data. It applies only to writes whose data was
@@ -137,7 +137,7 @@ static inline void tree_deposit(struct tree *tree,
 	struct tree_stored *stored = &tree->stored[tree->stored_count];
 
 	if (tree->cannot_deposit)
-		reply->err = RFS_ERR_INVALID;
+		reply->err = RFS_ERR_PERM;
 	if (tree->cannot_deposit || request->data.len == 0)
 		return;
 	stored->bytes = request->data.len;

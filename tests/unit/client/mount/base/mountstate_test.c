@@ -86,7 +86,7 @@ static void crash_in(void (*work)(void), useconds_t delay_us)
 static void a_state_of_a_later_version_is_refused(void **state)
 {
 	(void)state;
-	mountstate->head.version = MOUNTSTATE_VERSION_REVIVED + 1;
+	mountstate->head.version = MOUNTSTATE_VERSION + 1;
 	assert_int_equal(mountstate_attach(), RFS_ERR_NOTSUP);
 	mountstate->head.magic++;
 	assert_int_equal(mountstate_attach(), RFS_ERR_INVALID);
@@ -309,7 +309,7 @@ static struct raftfs *open_fake(struct fake_server *fake, struct tree *tree)
 	return fs;
 }
 
-/* As release 0.10 does it, which saves no data. */
+/* The file is dirty, and has no copy of its data. */
 static void write_one_of_two_files(void)
 {
 	struct handle *handle = NULL;

@@ -387,7 +387,6 @@ static void a_read_names_the_hold_only_during_its_lease(void **state)
 	struct scene *scene = *state;
 
 	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
-	scene->core.holds_trees = true;
 	deleg_core_mark_read(&scene->core, scene->now, 9, &scene->request);
 	assert_int_equal(scene->request.under_hold, HOLD);
 	assert_int_equal(scene->request.known_index, 9);
@@ -457,13 +456,11 @@ static bool batches_become_long(struct scene *scene, int64_t took_ns)
 	return commit_batch(scene, took_ns) > (size_t)COMMAND_INLINE_MAX_BYTES;
 }
 
-static void batches_are_long_if_the_cluster_is_new_and_quick(void **state)
+static void batches_are_long_if_the_cluster_is_quick(void **state)
 {
 	struct scene *scene = *state;
 
 	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
-	assert_false(batches_become_long(scene, 10 * NS_PER_MS));
-	scene->core.long_batches = true;
 	assert_true(batches_become_long(scene, 10 * NS_PER_MS));
 	assert_false(batches_become_long(scene, 300 * NS_PER_MS));
 }
@@ -793,7 +790,6 @@ static void begin_copy(struct scene *scene, uint64_t free_bytes)
 	(void)deleg_core_sync(&scene->core);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_OK);
-	scene->core.long_batches = true;
 	scene->core.stream.unsynced_bytes = 2 * MIB;
 	scene->core.stream.link_bytes = 4 * MIB;
 	scene->reply.free_bytes = free_bytes;
@@ -1037,7 +1033,7 @@ int main(void)
 		TEST(a_read_names_the_hold_only_during_its_lease),
 		TEST(small_writes_fill_their_batch),
 		TEST(a_full_batch_does_not_wait),
-		TEST(batches_are_long_if_the_cluster_is_new_and_quick),
+		TEST(batches_are_long_if_the_cluster_is_quick),
 		TEST(times_and_the_next_chmod_are_one_part),
 		TEST(a_refusal_that_lasts_has_a_reason),
 		TEST(only_the_thread_or_directory_of_a_burst_acquires),

@@ -1,6 +1,5 @@
 /* A mount's lock table against scripted answers: the order of its tasks, and
- * the cases that the simulator lacks: clusters of earlier releases, and SQLite.
- */
+ * the cases that the simulator lacks: refusals by a node, and SQLite. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -267,21 +266,6 @@ static void the_next_process_fences_and_restates_its_locks(void **state)
 	assert_int_equal(file->table.count, 1);
 }
 
-static void a_lock_that_the_cluster_never_granted_is_lost(void **state)
-{
-	struct lockfile *file = *state;
-	struct lockfile_request request;
-
-	file->session = SESSION;
-	file->mode = LOCKFILE_UNGRANTED;
-	assert_int_equal(
-		locktable_take(&file->table, &(struct lock){.owner = 1}),
-		RFS_ERR_OK);
-	lockfile_resume(file);
-	ask(file, &request, LOCKFILE_TAKE, 0);
-	ends_with(file, RFS_ERR_IO);
-}
-
 static void a_lock_that_the_node_refuses_is_an_error(void **state)
 {
 	struct lockfile *file = *state;
@@ -471,7 +455,6 @@ int main(void)
 		TEST(the_writer_of_an_image_yields_to_any_lock),
 		TEST(unsent_changes_are_written_before_a_release),
 		TEST(the_next_process_fences_and_restates_its_locks),
-		TEST(a_lock_that_the_cluster_never_granted_is_lost),
 		TEST(a_lock_that_the_node_refuses_is_an_error),
 		TEST(a_refused_session_loses_no_lock),
 		TEST(the_wal_index_of_another_mount_is_refused),

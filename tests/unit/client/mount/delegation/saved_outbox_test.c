@@ -128,15 +128,6 @@ static void a_crash_without_changes_loses_nothing(void **state)
 	assert_true(start(&next, true));
 }
 
-static void changes_that_release_0_10_did_not_save_are_lost(void **state)
-{
-	(void)state;
-	dead.core.number = 0;
-	saved_outbox_update(&dead.saved, &dead.core);
-	mountstate->losses.has_risks[0] = 1;
-	assert_false(start(&next, true));
-}
-
 static size_t kept_count(void)
 {
 	struct mountstate_change **changes;
@@ -172,7 +163,6 @@ int main(void)
 		TEST(copies_of_committed_parts_are_left_out),
 		TEST(after_damage_all_is_lost_and_returned),
 		TEST(a_crash_without_changes_loses_nothing),
-		TEST(changes_that_release_0_10_did_not_save_are_lost),
 		TEST(a_stop_keeps_the_copies_until_it_ends),
 	};
 

@@ -165,7 +165,7 @@ static void attributes_go_with_what_waits(void **state)
 	assert_false(set_mode(s, RFS_ERR_OK));
 }
 
-static void an_older_cluster_gets_the_data_first(void **state)
+static void after_a_refusal_the_data_goes_first(void **state)
 {
 	struct scene *s = *state;
 	struct handle *file = open_file(s);
@@ -339,7 +339,7 @@ int main(void)
 		IN_SCENE(a_look_writes_what_waits),
 		IN_SCENE(closing_writes_what_waits),
 		IN_SCENE(attributes_go_with_what_waits),
-		IN_SCENE(an_older_cluster_gets_the_data_first),
+		IN_SCENE(after_a_refusal_the_data_goes_first),
 		IN_SCENE(data_that_fails_with_attributes_is_reported),
 		IN_SCENE(a_refusal_stops_its_file_and_a_fence_stops_the_mount),
 		IN_SCENE(only_an_open_inode_is_pinned_and_only_once),

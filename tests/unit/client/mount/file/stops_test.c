@@ -1,4 +1,4 @@
-/* Losses and lost locks that an earlier process has left in the shared state.
+/* Lost locks that an earlier process has left in the shared state.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 #include "client/mount/base/opens.h"
 #include "client/mount/file/stops.h"
 
-enum { OPEN_INO = 7, CLOSED_INO, SESSION = 50, HOLDER = 100, OTHER };
+enum { OPEN_INO = 7, SESSION = 50, HOLDER = 100, OTHER };
 
 static struct stops stops;
 
@@ -42,32 +42,6 @@ static void restart(void)
 	stops_fini(&stops);
 	stops_init(&stops);
 	stops_attach(&stops);
-}
-
-static void failures_of_release_0_10_become_losses(void **state)
-{
-	struct mountstate_open *told = open_file(OPEN_INO);
-	struct mountstate_open *untold = open_file(OPEN_INO);
-	struct mountstate_file *file = mountstate_take(MOUNTSTATE_FILE);
-	struct mountstate_inode *inode = mountstate_take(MOUNTSTATE_INODE);
-
-	(void)state;
-	file->ino = OPEN_INO;
-	file->failure_count = told->told_by_fsync = 1;
-	file->last_failure = RFS_ERR_NOSPC;
-	file->is_failure_seen = true;
-	inode->ino = CLOSED_INO;
-	inode->untold = RFS_ERR_DQUOT;
-	for (int i = 0; i < 2; i++) {
-		restart();
-		assert_int_equal(stops_check(&stops, told, LOSS_SYNC, 0, 0),
-				 RFS_ERR_OK);
-		assert_int_equal(stops_check(&stops, untold, LOSS_USE, 0, 0),
-				 RFS_ERR_NOSPC);
-		assert_int_equal(stops_check(&stops, open_file(CLOSED_INO),
-					     LOSS_SYNC, 0, 0),
-				 i == 0 ? RFS_ERR_DQUOT : RFS_ERR_OK);
-	}
 }
 
 static void a_former_holder_stays_stopped(void **state)
@@ -112,7 +86,6 @@ int main(void)
 {
 #define IN_STATE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		IN_STATE(failures_of_release_0_10_become_losses),
 		IN_STATE(only_a_holder_writes_with_a_fence),
 		IN_STATE(a_former_holder_stays_stopped),
 	};

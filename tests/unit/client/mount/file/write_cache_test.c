@@ -346,7 +346,7 @@ static void also_when_the_cluster_has_lost_what_was_stored(void **state)
 	assert_int_equal(scene->tree.forget_stored, 0);
 }
 
-static void also_when_the_node_is_older_and_they_are_divided(void **state)
+static void also_when_deposits_are_refused_and_they_are_divided(void **state)
 {
 	struct scene *scene = *state;
 
@@ -797,48 +797,6 @@ static void a_commit_carries_the_stamp_that_a_view_showed(void **state)
 	assert_int_equal(scene->tree.stamp_ns, 501);
 }
 
-/* This test comes last, because the process remembers the refusal. */
-static void an_older_node_gets_plain_writes(void **state)
-{
-	struct scene *scene = *state;
-	struct write_cache other, third, appender;
-
-	write_cache_init(&appender, scene->fs, scene->ino,
-			 mountstate_take(MOUNTSTATE_FILE));
-	write_cache_send_stamps(&appender, scene->fs);
-	write_cache_init(&other, scene->fs, scene->ino,
-			 mountstate_take(MOUNTSTATE_FILE));
-	write_cache_init(&third, scene->fs, scene->ino,
-			 mountstate_take(MOUNTSTATE_FILE));
-	WRITE_TO(&third, .offset = 5, .data = "f", .bytes = 1);
-	WRITE_TO(&third, .offset = 7, .data = "h", .bytes = 1);
-	WRITE_TO(&other, .offset = 1, .data = "b", .bytes = 1);
-	WRITE_TO(&other, .offset = 3, .data = "d", .bytes = 1);
-	must_put(scene, 0, "a");
-	must_put(scene, 2, "c");
-	WRITE_TO(&appender, .append = true, .data = "e", .bytes = 1);
-	scene->tree.refuse_ranges = RFS_ERR_PERM; /* for a remote client */
-	write_cache_begin_sync(&appender);
-	write_cache_push(&appender, scene->fs, 0);
-	assert_committed(scene, "a\0c", 3);
-	scene->tree.refuse_ranges = RFS_ERR_INVALID;
-	assert_int_equal(write_cache_drain(&other, scene->fs), RFS_ERR_OK);
-	assert_int_equal(write_cache_drain(&appender, scene->fs), RFS_ERR_OK);
-	scene->tree.refuse_ranges = RFS_ERR_NOTSUP;
-	assert_int_equal(write_cache_drain(&third, scene->fs), RFS_ERR_OK);
-	assert_committed(scene, "abcdef\0h", 8);
-	assert_int_equal(scene->tree.range_writes, 4);
-
-	write_cache_send_stamps(&scene->cache, scene->fs);
-	must_put(scene, 0, "A");
-	must_put(scene, 2, "C");
-	assert_committed(scene, "AbCdef\0h", 8);
-	assert_int_equal(scene->tree.range_writes, 4);
-	write_cache_fini(&third);
-	write_cache_fini(&other);
-	write_cache_fini(&appender);
-}
-
 int main(void)
 {
 #define IN_SCENE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -856,7 +814,7 @@ int main(void)
 		IN_SCENE(nor_when_somebody_looks_in_between),
 		IN_SCENE(records_larger_than_a_request_come_in_order),
 		IN_SCENE(also_when_the_cluster_has_lost_what_was_stored),
-		IN_SCENE(also_when_the_node_is_older_and_they_are_divided),
+		IN_SCENE(also_when_deposits_are_refused_and_they_are_divided),
 		IN_SCENE(a_record_larger_than_a_request_is_appended_as_one),
 		IN_SCENE(a_large_record_fails_as_one),
 		IN_SCENE(
@@ -880,7 +838,6 @@ int main(void)
 		IN_SCENE(a_view_has_data_in_flight_under_newer_data),
 		IN_SCENE(a_view_has_only_the_size_of_appends_that_wait),
 		IN_SCENE(a_commit_carries_the_stamp_that_a_view_showed),
-		IN_SCENE(an_older_node_gets_plain_writes),
 	};
 
 	if (mountstate_create() != RFS_ERR_OK)

@@ -410,41 +410,6 @@ static void the_next_process_sends_nothing_twice(void **state)
 	assert_int_equal(node.tree.writes, 2);
 }
 
-/* As release 0.15 saves an fchmod with -o attr_writeback. */
-static void save_mode(uint32_t mode)
-{
-	const struct saved_write head = {.kind = SAVED_WRITE_ATTRIBUTES};
-	const struct saved_attributes saved = {.set = RAFTFS_SET_MODE,
-					       .mode = mode};
-	const struct saved_changes_list list = {
-		INO, &handle->file->cache.saved->change_count};
-	const struct saved_changes_new change = {
-		.head = {(const uint8_t *)&head, sizeof(head)},
-		.data = {(const uint8_t *)&saved, sizeof(saved)},
-		.ino = INO,
-	};
-
-	assert_non_null(saved_changes_add(list, &change));
-}
-
-static void attributes_of_an_older_process_arrive(void **state)
-{
-	(void)state;
-	const pid_t child = fork();
-
-	if (child == 0) {
-		start_mount();
-		WRITE("one", .offset = 0);
-		save_mode(0600);
-		save_mode(0604);
-		(void)raise(SIGKILL);
-	}
-	assert_int_equal(waitpid(child, NULL, 0), child);
-	(void)restart();
-	assert_file("one", false);
-	assert_int_equal(node.tree.inode[INO].mode & ALLPERMS, 0604);
-}
-
 static void damaged_data_is_a_loss(void **state)
 {
 	const struct mountstate_change *last = &mountstate->changes[2];
@@ -489,7 +454,6 @@ int main(void)
 		TEST(a_full_quota_refuses_only_what_had_no_room),
 		TEST(the_next_process_sends_what_did_not_arrive),
 		TEST(the_next_process_sends_nothing_twice),
-		TEST(attributes_of_an_older_process_arrive),
 		TEST(damaged_data_is_a_loss),
 		TEST(a_missing_change_is_a_loss),
 		TEST(a_damaged_session_is_not_used),
