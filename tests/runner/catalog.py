@@ -221,6 +221,20 @@ def system_job(name: str, tier: str, part: str, mode: str = "") -> Job:
                packages="" if part == "quick" else "deps-system")
 
 
+def older_commits(script: str) -> list[str]:
+    """The releases before the previous one whose programs a test runs by default."""
+    text = read(script)
+    too_old = re.findall(r"^TOO_OLD=(\w+)", read("tests/system/lib/releases.sh"), re.M) if "$TOO_OLD" in text else []
+    return re.findall(r"^EARLIER=(\w+)$", text, re.M) + too_old
+
+
+def earlier_builds(script: str) -> tuple[str, ...]:
+    """A test must not compile while others run in real time."""
+    if "build_earlier" not in read(script):
+        return ()
+    return ("build-earlier", *(f"build-{commit}" for commit in older_commits(script)))
+
+
 def system_tests() -> Iterator[Job]:
     """The longest come first, so that no long test runs alone at the end."""
     table = system_table()
@@ -230,10 +244,9 @@ def system_tests() -> Iterator[Job]:
         if mark not in MARKS:
             sys.exit(f"tests/system/times.txt: {name} has the unknown mark {mark}")
         tier, part = MARKS[mark]
-        build = "build-too-old" if mark == "older" else "build-earlier"
         yield dataclasses.replace(system_job(name, tier, part),
                                   returns_with=(*own_files(tests[name]), f"tests/system/programs/{name}.", *paths),
-                                  needs=(build,) if "build_earlier" in read(tests[name]) else ())
+                                  needs=earlier_builds(tests[name]))
 
 
 def advice() -> Iterator[Job]:
@@ -278,11 +291,11 @@ def modes() -> Iterator[Job]:
 
 
 def upgrades() -> Iterator[Job]:
-    """upgrade_test.sh has the previous release, and the tests with the mark "older" the one before it."""
+    """upgrade_test.sh has the previous release, and the tests with the mark "older" earlier ones."""
     yield Job("build-earlier", CI, "builds", "nice -n 10 bash tests/runner/earlier.sh", "long", "step", seconds=900)
-    too_old = re.findall(r"^TOO_OLD=(\w+)", read("tests/system/lib/releases.sh"), re.M)[0]
-    yield Job("build-too-old", RELEASE, "builds", f"nice -n 10 bash tests/runner/earlier.sh {too_old}", kind="step",
-              seconds=900)
+    for commit in sorted({commit for script in scripts("tests/system/*").values() for commit in older_commits(script)}):
+        yield Job(f"build-{commit}", RELEASE, "builds", f"nice -n 10 bash tests/runner/earlier.sh {commit}", kind="step",
+                  seconds=900)
     # Clients of the first commit name no release, and those of the second no cluster.
     for commit in ("6dcb9b6", "83b299d"):
         yield Job(f"upgrade-{commit}", CAMPAIGN, "alone",

@@ -4,15 +4,15 @@
 # its locks in a crash.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
-old_commit=${EARLIER:-b257006}
+wanted=${EARLIER:-}
 # shellcheck source=tests/system/lib/releases.sh
 . tests/system/lib/releases.sh
 
 needs_fuse
-EARLIER=$OLDEST_PEER
+EARLIER=$PREVIOUS
 build_earlier
 previous=$earlier/build
-EARLIER=$old_commit
+EARLIER=${wanted:-$TOO_OLD}
 build_earlier
 old=$earlier/build
 W+=-$EARLIER
@@ -20,7 +20,6 @@ M=$W/mnt PROGRAM=$W/bin/raftfs-mount count=0
 
 # As a package does it: the path gets another file, and running programs keep theirs.
 install_mount() { cp "$1/raftfs-mount" "$PROGRAM.new" && mv "$PROGRAM.new" "$PROGRAM"; } # directory
-old_rfs() { "$old/raftfs" -s "$W/n1/run/files.sock" "$@"; }
 use_node() { # directory
 	stop 1 && programs[1]=$1 && start 1 && wait_until 60 "$1/raftfs" -s "$W/n1/run/files.sock" ls /
 }
@@ -42,7 +41,7 @@ extra_conf='supervisor { bpf = false }' # the earlier builds have no probes
 world 1
 programs[1]=$old
 start 1
-mkdir "$M" "$W/bin" && mounts+=("$M") && install_mount "$old" && wait_until 60 old_rfs ls / &&
+mkdir "$M" "$W/bin" && mounts+=("$M") && install_mount "$old" && wait_until 60 old_rfs 1 ls / &&
 	"$PROGRAM" -o commit=300 "$W/n1/run/files.sock" "$M" && exec 3>>"$M/lines" && flock 3 && goes_on
 ok "a mount of $EARLIER serves" $?
 
@@ -59,10 +58,10 @@ ok "the mount goes on in its process" $?
 ok "a remount leaves it its program" $?
 crash_mount && goes_on && runs "$old"
 ok "so does a crash, although the program's file was replaced" $?
-sync "$M/unsent" "$M" && [ "$(old_rfs cat /unsent)" = unsent ] && old_rfs cat /lines | cmp - <(seq "$count")
+sync "$M/unsent" "$M" && [ "$(old_rfs 1 cat /unsent)" = unsent ] && old_rfs 1 cat /lines | cmp - <(seq "$count")
 ok "nothing is lost" $?
 mkdir "$W/other" && mounts+=("$W/other") && "$old/raftfs-mount" -o commit=300 "$W/n1/run/files.sock" "$W/other" 3>&- &&
-	echo last >"$W/other/last" && "$PROGRAM" -u "$W/other" && [ "$(old_rfs cat /last)" = last ]
+	echo last >"$W/other/last" && "$PROGRAM" -u "$W/other" && [ "$(old_rfs 1 cat /last)" = last ]
 ok "this release unmounts such a mount, which commits its changes" $?
 
 # --- through the previous release

@@ -19,6 +19,7 @@ W+=-$EARLIER
 earlier_world
 start 1 2 3
 lists() { old_rfs "$1" ls /; } # N
+says() { grep -q "$1" <<<"$(rfs 1 status)"; } # pattern
 old_mount() { "$earlier/build/raftfs-mount" "$W/n$1/run/files.sock" "$W/$2"; } # N name
 mkdir "$W"/{m,logs,lost,forgotten} && mounts+=("$W"/{m,lost,forgotten})
 for number in {1..8}; do echo "log $number" >"$W/logs/log$number"; done

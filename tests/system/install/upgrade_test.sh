@@ -71,6 +71,7 @@ upgrade() { # N...
 		ok "n$n is upgraded, and they go on" $?
 	done
 }
+says() { grep -q "$1" <<<"$(rfs 1 status)"; } # pattern
 in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
 
 far_rfs "$B" put "$B/raftfs" /far && rfs 3 cat /far | cmp - "$B/raftfs"

@@ -33,7 +33,6 @@ refuses_start() { # N
 }
 
 old_rfs() { "$earlier/build/raftfs" -s "$W/n$1/run/files.sock" "${@:2}"; } # N argument...
-says() { grep -q "$1" <<<"$(rfs 1 status)"; }                              # pattern
 
 # Three stopped nodes with the programs of $EARLIER, and the remote client of $W/far.conf.
 earlier_world() {
