@@ -16,6 +16,8 @@
 
 #define PATIENCE_SEC 2.0
 #define QUEUE_BYTES  (64 * KIB)
+/* In the lock file: the members have been asked, with this limit. */
+#define ASKED_MARK "peers-from-" RAFTFS_OLDEST_PEER
 
 static void on_opened(struct conn *conn, void *ctx)
 {
@@ -98,19 +100,19 @@ static int ask_members(const struct config *written, const struct node_key *key)
 	return EXIT_SUCCESS;
 }
 
-static bool has_run_here(const struct config *config)
+static bool has_asked_here(const struct config *config)
 {
-	char path[CONFIG_PATH_MAX + 32], release[32];
+	char path[CONFIG_PATH_MAX + 32], mark[32];
 
 	snprintf(path, sizeof(path), "%s/supervisor.lock", config->data_dir);
 	FILE *file = fopen(path, "re");
 
 	if (file == NULL)
 		return false;
-	const bool has_release = fscanf(file, "%*s %31s", release) == 1;
+	const bool has_mark = fscanf(file, "%*s %31s", mark) == 1;
 
 	fclose(file);
-	return has_release && strcmp(release, RAFTFS_VERSION) == 0;
+	return has_mark && strcmp(mark, ASKED_MARK) == 0;
 }
 
 /* A child asks, so that the supervisor does not keep OpenSSL's memory. */
@@ -119,7 +121,7 @@ bool old_peers_allow_start(const struct config *config,
 {
 	int status;
 
-	if (has_run_here(config))
+	if (has_asked_here(config))
 		return true;
 	signal(SIGCHLD,
 	       SIG_DFL); /* an inherited SIG_IGN would drop the status */
@@ -137,5 +139,5 @@ bool old_peers_allow_start(const struct config *config,
 void old_peers_note_start(int lock_fd)
 {
 	if (lock_fd >= 0 && lseek(lock_fd, 0, SEEK_END) > 0)
-		dprintf(lock_fd, "%s\n", RAFTFS_VERSION);
+		dprintf(lock_fd, "%s\n", ASKED_MARK);
 }

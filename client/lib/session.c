@@ -21,9 +21,10 @@
 #include "common/units.h"
 #include "proto/request_fields.h"
 
-#define CLOSE_LIMIT_NS	NS_PER_SEC
-#define UMOUNT_LIMIT_NS NS_PER_SEC
-#define LEADER_LOOK_NS	(5 * NS_PER_SEC)
+#define CLOSE_LIMIT_NS	 NS_PER_SEC
+#define UMOUNT_LIMIT_NS	 NS_PER_SEC
+#define RELEASE_LIMIT_NS NS_PER_SEC
+#define LEADER_LOOK_NS	 (5 * NS_PER_SEC)
 
 /* raftfs_reason() takes no argument. */
 static _Thread_local char last_reason[CHANNEL_REASON_MAX];
@@ -218,6 +219,22 @@ void session_flushed(struct raftfs *fs)
 	call_fini(&call);
 }
 
+/* A node refuses OP_NONE at once, also without a majority. */
+bool session_node_is_too_old(struct raftfs *fs)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	call.request.stale_ms = UINT32_MAX;
+	call.deadline_ns = units_add_sat(clock_raw_ns(), RELEASE_LIMIT_NS);
+	const bool is_too_old = session_run_plain(fs, &call) == RFS_ERR_VERSION;
+
+	if (is_too_old)
+		session_set_reason(call.reason);
+	call_fini(&call);
+	return is_too_old;
+}
+
 void session_prefer_leader(struct raftfs *fs)
 {
 	const struct endpoints *endpoints = &fs->shared->channel.endpoints;
@@ -285,7 +302,7 @@ enum rfs_err session_confirm_locks(struct raftfs *fs, uint64_t session)
 
 static void keep_session(struct raftfs *fs)
 {
-	void (*end_doubts)(struct raftfs *fs) = fs->shared->end_doubts;
+	void (*end_doubts)(struct raftfs * fs) = fs->shared->end_doubts;
 	struct raftfs brief = session_within(fs, SESSION_LEASE_RENEW_LIMIT_NS);
 
 	pthread_mutex_lock(&fs->shared->channel.lock);
@@ -340,7 +357,7 @@ static void *keeper(void *arg)
 		}
 		keep_session(fs);
 		answer_roll_call(fs);
-		void (*turn)(struct raftfs *fs) = fs->shared->turn;
+		void (*turn)(struct raftfs * fs) = fs->shared->turn;
 
 		if (turn != NULL)
 			turn(fs);

@@ -326,6 +326,10 @@ RFS_MUST_USE enum rfs_err session_run_plain(struct raftfs *fs,
 RFS_MUST_USE enum rfs_err
 session_send_notes(struct raftfs *fs, struct bytes notes, uint64_t roll_call);
 
+/* Returns true, and sets raftfs_reason(), if the node's release is too old for
+ * this client. It waits a second at most; later calls judge a silent node. */
+bool session_node_is_too_old(struct raftfs *fs);
+
 /* Tells the node at once that this client has no more unsent changes. A node
  * that is about to stop waits for this message. */
 void session_flushed(struct raftfs *fs);

@@ -100,7 +100,8 @@ static int open_cluster(const struct options *options, struct raftfs **fs)
 
 static int connect_cluster(struct raftfs *fs, int64_t wait_ns)
 {
-	if (connect_within(fs, wait_ns) == RFS_ERR_OK)
+	if (connect_within(fs, wait_ns) == RFS_ERR_OK &&
+	    !session_node_is_too_old(fs))
 		return EXIT_SUCCESS;
 	fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 	return EXIT_UNREACHABLE;
