@@ -23,11 +23,6 @@ void schedule_hurry(struct schedule *schedule, int64_t raw_ns)
 	schedule->missed = 0;
 }
 
-bool schedule_is_due(const struct schedule *schedule, int64_t raw_ns)
-{
-	return !schedule->outstanding && raw_ns >= schedule->next_ns;
-}
-
 void schedule_sent(struct schedule *schedule, int64_t raw_ns)
 {
 	schedule->outstanding = true;

@@ -57,7 +57,6 @@ void schedule_init(struct schedule *schedule, int64_t raw_ns);
 /* Begins a burst now. */
 void schedule_hurry(struct schedule *schedule, int64_t raw_ns);
 
-bool schedule_is_due(const struct schedule *schedule, int64_t raw_ns);
 void schedule_sent(struct schedule *schedule, int64_t raw_ns);
 
 /* Records an answer. steady_ns is the interval that target_bound needs, from

@@ -146,7 +146,7 @@ static void read_config(int fd)
 {
 	static struct config config;
 
-	if (config_load_fd(fd, "handed", NULL, &config) != RFS_ERR_OK)
+	if (config_load_handed(fd, &config) != RFS_ERR_OK)
 		put_line("fault: cannot read its configuration");
 	else
 		put_line("is of node %s of %u", config.self,

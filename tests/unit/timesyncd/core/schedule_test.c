@@ -22,10 +22,9 @@ static int64_t exchange(struct schedule *schedule, int64_t rtt_ns,
 {
 	int64_t raw_ns = schedule->next_ns;
 
-	assert_true(schedule_is_due(schedule, raw_ns));
-	assert_false(schedule_is_due(schedule, raw_ns - 1));
+	assert_false(schedule->outstanding);
 	schedule_sent(schedule, raw_ns);
-	assert_false(schedule_is_due(schedule, raw_ns + NS_PER_SEC));
+	assert_true(schedule->outstanding);
 	schedule_answered(schedule, raw_ns + rtt_ns, steady_ns, false, &prng);
 	return raw_ns + rtt_ns;
 }
@@ -37,7 +36,7 @@ static void it_begins_with_a_burst_and_then_doubles(void **state)
 	int64_t answered_ns = 0;
 
 	schedule_init(&schedule, 1000);
-	assert_true(schedule_is_due(&schedule, 1000));
+	assert_int_equal(schedule.next_ns, 1000);
 	for (int i = 0; i < SCHEDULE_BURST; i++) {
 		answered_ns = exchange(&schedule, 100, 4 * NS_PER_SEC);
 		assert_int_equal(schedule.next_ns - answered_ns,
