@@ -96,15 +96,14 @@ static void write_next(void *ctx)
 	library_run(call, on_written, writer);
 }
 
-/* They begin on the other nodes, and go to any node after a failure. */
+/* They begin on all nodes, also on the thin one, and go to any node after a failure. */
 static void start_writers(struct standby *standby)
 {
 	struct world *world = standby->world;
 
 	for (uint32_t i = 0; i < WRITER_COUNT; i++) {
 		struct writer_state *writer = &standby->writers[i];
-		const uint32_t node =
-			standby->thin->index + 1 + i % (world->node_count - 1);
+		const uint32_t node = standby->thin->index + i;
 
 		snprintf(writer->name, sizeof(writer->name), "writer%u", i);
 		writer->standby = standby;
@@ -277,15 +276,7 @@ static void kill_when_healthy(struct standby *standby)
 }
 
 /* raftd would hand over from a thin link (E17), which the simulator probes only
- * in another scenario. Writers on that node would wait for its log. */
-static bool is_in_use(const struct standby *standby)
-{
-	for (uint32_t i = 0; i < WRITER_COUNT; i++)
-		if (standby->writers[i].library->node == standby->thin->index)
-			return true;
-	return standby->thin->page.role == RAFT_LEADER;
-}
-
+ * in another scenario. */
 static void begin_round(struct standby *standby, int64_t bytes_per_sec)
 {
 	struct world *world = standby->world;
@@ -293,12 +284,12 @@ static void begin_round(struct standby *standby, int64_t bytes_per_sec)
 	set_load(standby, LOAD_TRICKLE);
 	set_link(standby, 0);
 	advance(world, 5 * NS_PER_SEC);
-	await_health(standby);
-	while (is_in_use(standby)) {
-		node_reboot(world, standby->thin, 2 * TRICKLE_NS);
-		advance(world, 4 * TRICKLE_NS);
-		await_health(standby);
+	while (standby->thin->page.role == RAFT_LEADER) {
+		node_crash(world, standby->thin, 1u << PROC_RAFTD,
+			   2 * NS_PER_SEC);
+		advance(world, 10 * NS_PER_SEC);
 	}
+	await_health(standby);
 	set_link(standby, bytes_per_sec);
 }
 
