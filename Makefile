@@ -162,6 +162,7 @@ $B/tests/unit/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 $B/tests/unit/client/tree/patience_test: LIBS += -Wl,--wrap=raftfs_read,--wrap=view_read_briefly,--wrap=clock_raw_ns
 $B/tests/unit/storaged/log/checkpoint_test: LIBS += -Wl,--wrap=lmdbkv_copy
 $B/tests/unit/storaged/data/salvage_test: LIBS += -Wl,--wrap=hash_bytes
+$B/tests/unit/storaged/server/mutation_test: LIBS += -Wl,--wrap=cluster_version
 $B/tests/unit/raftd/snapfile_test: LIBS += -Wl,--wrap=fdatasync
 $B/tests/unit/supervisor/exits_test: LIBS += -Wl,--wrap=fopen
 # These have larger pages than the host.

@@ -22,7 +22,6 @@ struct housekeeping_deps {
 	struct raftd_link *raftd_link;
 	struct checkpoint *checkpoint;
 	struct state_scrub *state_scrub;
-	struct cluster *cluster;
 	struct submit *submit;
 	struct read_barrier *read_barrier;
 	struct chunk_gc *chunk_gc;

@@ -879,7 +879,6 @@ static bool make_housekeeping(struct storaged *s)
 			.raftd_link = s->raftd_link,
 			.checkpoint = s->checkpoint,
 			.state_scrub = s->state_scrub,
-			.cluster = s->cluster,
 			.submit = s->submit,
 			.read_barrier = s->read_barrier,
 			.chunk_gc = s->chunk_gc,

@@ -91,9 +91,7 @@ static void end_stage(struct staging *staging, struct stage *stage)
 			chunk_gc_stored(deps->chunk_gc, id);
 			cache_kept(deps->cache, id);
 		}
-	/* A release before that format would delete the blanks unread. */
-	if (state_format(deps->state) >= COMMAND_VERSION_SLICES)
-		staging->sealed_raw_ns = clock_raw_ns();
+	staging->sealed_raw_ns = clock_raw_ns();
 	free(stage);
 }
 

@@ -40,7 +40,6 @@ struct join_case {
 	const DistributedFs__OldChunks *old_chunks;
 	/* The fields from here on are what the cluster knows about the host. */
 	struct invitation invitation;
-	uint32_t version;
 	struct config_members members;
 	bool is_member; /* the host is a member, by a committed entry */
 	bool was_removed;

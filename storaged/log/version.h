@@ -1,9 +1,10 @@
 /* The cluster's version: the format of log commands that nodes may propose.
  *
- * The version is the newest format in the log (disk/format.h), so it never
- * falls. When all members can apply a newer format, the leader raises the
- * version by proposing one entry of that format. In a new cluster that entry is
- * the first command, and the leader does not wait for absent members.
+ * The version is the newest format in the log, but at least FORMAT_OLDEST
+ * (disk/format.h). So it never falls. When all members can apply a newer
+ * format, the leader raises the version by proposing one entry of that format.
+ * The leader raises a new or older log to FORMAT_OLDEST at once, without
+ * waiting for absent members.
  * docs/internals/COMPATIBILITY.md has the reasons. */
 #ifndef RAFTFS_STORAGED_LOG_VERSION_H
 #define RAFTFS_STORAGED_LOG_VERSION_H

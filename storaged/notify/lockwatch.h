@@ -1,9 +1,8 @@
 /* Tells a client that a file lock which it waits for may have been granted.
  * Also tells it that it must return a delegation or a lease (a recall).
  *
- * Each client keeps one long-poll request open (OP_RECALLS). Clients before
- * 0.13 keep one for each kind of event (OP_LOCK_EVENTS). The request names a
- * log index. The answer is a recall, or the first file whose locks changed
+ * Each client keeps one long-poll request open (OP_RECALLS). The request names
+ * a log index. The answer is a recall, or the first file whose locks changed
  * after that index, or is empty after a second. The latest events are
  * remembered, so the client misses nothing between two requests.
  */
@@ -35,7 +34,7 @@ void lockwatch_free(struct lockwatch *watch);
  * `ino`. If `ino` is 0, the entry has recalled delegations. */
 void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index);
 
-/* Answers OP_RECALLS or OP_LOCK_EVENTS, now or later. */
+/* Answers OP_RECALLS, now or later. */
 void lockwatch_start(struct lockwatch *watch, struct request *request);
 
 /* Answers OP_LOCKS from the state in kv. */

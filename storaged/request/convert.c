@@ -39,7 +39,6 @@ SAME(LOCK_BORROW);
 SAME(LOCK_RETURN);
 SAME(LOCK_RESET);
 SAME(LOCK_RECLAIM);
-SAME(HOLD);
 SAME(HOLD_NUMBERS);
 SAME(BATCH);
 SAME(LEASE);
@@ -252,8 +251,7 @@ take_session_fields(const DistributedFs__FileRequest *request,
 		command->data = view(request->data);
 		return RFS_ERR_OK;
 	case COMMAND_HOLD:
-		if (request->op == DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED)
-			command->hold_traits = HOLD_LEASED;
+		command->hold_traits = HOLD_LEASED;
 		command->target = request->target_ino;
 		command_set_cookie(command, request->cookie);
 		return RFS_ERR_OK;

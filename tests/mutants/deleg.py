@@ -87,7 +87,7 @@ MUTANTS = {
     'deleg-asks-after-end': (FLUSH, 'core->may_end |= is_last && !asks;', ''),
     # H13: nothing arrives late after another client's change.
     'deleg-late-overwrites': (BATCH, 'if (lapsed_is_spoiled(a, &late))', 'if (false)'),
-    'deleg-late-by-inode': (CORE + 'deleg_core_acquire.c', 'request->stops = true;', ''),
+    'deleg-late-by-inode': ('storaged/server/mutation.c', 'asked->guards ? HOLD_GUARDING : HOLD_TIMED', 'HOLD_WALK'),
     'deleg-late-names': (LAPSED, 'subjects.inos[2] = command->ino;', ''),
     'deleg-late-moved-in': (LAPSED, 'subjects.inos[3] = command->target;', ''),
     'deleg-late-files': (LAPSED, 'subjects.inos[0] = command->ino;', ''),

@@ -9,8 +9,8 @@ LEASE = 'client/lib/core/session_lease.c'
 SIMULATED = {
     # A lock that nobody took goes on.
     'claim-none': (LOCKS, 'if (leaves_claims(a->kv, session))', 'if (false)'),
-    'claim-not-proposed': ('storaged/housekeeping.c', 'command.op = COMMAND_EXPIRE_CLAIMING;',
-                           'command.op = COMMAND_EXPIRE_KEEPING;'),
+    'claim-not-proposed': ('storaged/housekeeping.c', '.op = COMMAND_EXPIRE_CLAIMING,',
+                           '.op = COMMAND_EXPIRE_KEEPING,'),
     'claim-ends-at-reclaim': (CLAIMS, '&& command_has_seq(a->command->op))', ')'),
     'heir-ignored': (LOCKFILE, 'if (file->heir <= file->session)', 'if (true)'),
     # A lock that another client took is lost.

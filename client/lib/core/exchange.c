@@ -146,7 +146,7 @@ static enum call_need start(struct inflight *inflight,
 	if (!call->mutation || call->fence != 0 ||
 	    !fences_any_shut(fences, call->checked_in))
 		return admit(inflight, call, now_ns);
-	if (request->op == OP(HOLD) || request->op == OP(HOLD_LEASED))
+	if (request->op == OP(HOLD_LEASED))
 		return end_with(call, RFS_ERR_LOCKED);
 	if (request->op == OP(LINK) &&
 	    is_shut(fences, call, request->target_ino))

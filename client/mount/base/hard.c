@@ -54,7 +54,6 @@ static bool concerns_only_caller(const struct call *call)
 		return true;
 	switch (call->request.op) {
 	case OP(WRITE): /* a piece of a large append */
-	case OP(HOLD):
 	case OP(HOLD_LEASED):
 	case OP(HOLD_NUMBERS):
 	case OP(HOLD_FILE):

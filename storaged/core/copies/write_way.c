@@ -9,7 +9,7 @@
  * but should get no file data. */
 static bool fits_log(const struct write_facts *write)
 {
-	return write->knows_slices && write->inline_max_bytes > 0 &&
+	return write->takes_slices && write->inline_max_bytes > 0 &&
 	       !write->has_witness && write->has_room &&
 	       write->bytes <= write->log_bytes;
 }

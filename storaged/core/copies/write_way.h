@@ -47,9 +47,9 @@ struct write_facts {
 	/* The disks of a majority have room for data that comes by the log. */
 	bool has_room;
 	bool has_witness; /* a member of the cluster is a witness */
-	/* The cluster's format version allows this command to carry its data
-	 * with a hash for each 64 KiB (WRITE_WAY_SLICES). */
-	bool knows_slices;
+	/* The command has a form that carries its data with a hash for each
+	 * 64 KiB (WRITE_WAY_SLICES). */
+	bool takes_slices;
 };
 
 enum write_way write_way_choose(const struct write_facts *write);

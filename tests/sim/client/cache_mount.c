@@ -9,7 +9,6 @@
 #include "common/list.h"
 #include "storaged/core/record/stamp.h"
 #include "storaged/core/session/leases.h"
-#include "tests/sim/daemon/versions.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -17,6 +16,7 @@
 #define WRITE_LIMIT_NS	     (60 * NS_PER_SEC)
 #define WAKE_UP_NS	     (100 * NS_PER_US)
 #define STALL_CHANCE	     0.005
+#define LOOK_NS		     NS_PER_SEC
 #define SLOW_LISTENER_CHANCE 0.15
 
 /* A thread that waits until so many writes to a file are committed. */
@@ -71,8 +71,6 @@ static void push(struct cache_file *file)
 	CHECK(file->dirty.count == 0);
 	file->sent_count = file->write_count;
 	file->sent_times.mtime_ns = file->stamp_ns;
-	file->may_keep_time = versions_have_reached(file->mount->world,
-						    COMMAND_VERSION_TIMES);
 	send_batch(file);
 }
 
@@ -123,7 +121,7 @@ static void check_late_time(const struct cache_file *file,
 	if (!file->seen.is_overlaid || file->seen.stamp_ns != stamp_ns ||
 	    reply->previous_version != file->own_version ||
 	    stamp_ns <= file->own_ctime_ns ||
-	    reply->ts_ns - stamp_ns <= STAMP_LATE_NS || !file->may_keep_time)
+	    reply->ts_ns - stamp_ns <= STAMP_LATE_NS)
 		return;
 	world_cover(world, COVER_CACHE_LATE_TIMES);
 	if (reply->attr->mtime_ns != file->seen.mtime_ns)
@@ -234,41 +232,51 @@ static void drain_and_return(void *ctx)
 }
 
 /* The program goes on while this thread is slow. */
-static void on_poll(void *ctx, struct call *call)
+static void wake_returner(struct cache_mount *mount, int64_t pause_ns)
+{
+	struct world *world = mount->world;
+
+	if (mount->is_returning)
+		return;
+	if (mount->group->stalls && world_chance(world, SLOW_LISTENER_CHANCE)) {
+		mount->is_returning = true;
+		pause_ns += draw_stall_ns(world);
+	}
+	port_cancel(port_of(mount), mount->return_timer);
+	mount->return_timer =
+		port_after(port_of(mount), pause_ns, return_and_listen, mount);
+}
+
+static int64_t on_recall(void *ctx, const struct recall_notice *notice)
 {
 	struct cache_mount *mount = ctx;
-	struct world *world = mount->world;
-	struct recall_notice notice;
-	int64_t pause_ns =
-		recall_heard(&mount->recall, call->err, call->reply, &notice);
 
-	if (notice.object != 0) {
-		world_cover(world, COVER_CACHE_RECALLS);
-		file_deleg_recall(&mount->deleg, notice.wanted);
-	}
-	if (mount->group->stalls && world_chance(world, SLOW_LISTENER_CHANCE))
-		pause_ns += draw_stall_ns(world);
-	port_after(port_of(mount), pause_ns, return_and_listen, mount);
+	world_cover(mount->world, COVER_CACHE_RECALLS);
+	file_deleg_recall(&mount->deleg, notice->wanted);
+	wake_returner(mount, 0);
+	return LOOK_NS;
+}
+
+static bool listens(void *ctx)
+{
+	const struct cache_mount *mount = ctx;
+
+	return file_deleg_listens(&mount->deleg);
 }
 
 static void return_and_listen(void *ctx)
 {
 	struct cache_mount *mount = ctx;
 
-	if (file_deleg_next_return(&mount->deleg, boot_ns(mount),
-				   &mount->returning)) {
+	mount->is_returning = file_deleg_next_return(
+		&mount->deleg, boot_ns(mount), &mount->returning);
+	if (mount->is_returning) {
 		mount->drained_count = 0;
 		drain_and_return(mount);
-		return;
+	} else if (listens(mount)) {
+		listener_wake(&mount->listener);
+		wake_returner(mount, LOOK_NS);
 	}
-	mount->is_listening = file_deleg_listens(&mount->deleg);
-	if (!mount->is_listening)
-		return;
-	struct call *call = library_call(mount->library, OP(NONE));
-
-	recall_request(&mount->recall, &call->request);
-	call->deadline_ns = port_raw_ns(port_of(mount)) + RECALL_POLL_LIMIT_NS;
-	library_run(call, on_poll, mount);
 }
 
 /* --- reading --- */
@@ -396,10 +404,9 @@ static void end_take(void *ctx)
 
 	file_deleg_taken(&mount->deleg, mount->file->truth->ino,
 			 mount->began_ns, mount->taken.err, &mount->taken);
-	if (!mount->is_listening && file_deleg_listens(&mount->deleg)) {
-		mount->is_listening = true;
-		later(mount, return_and_listen);
-	}
+	if (!listener_is_awake(&mount->listener))
+		listener_wake(&mount->listener);
+	wake_returner(mount, 0);
 	read_overlaid(mount);
 }
 
@@ -519,7 +526,12 @@ struct cache_mount *cache_mount_new(struct cache_group *group,
 	mount->world = library->world;
 	mount->library = library;
 	mount->stripe = mount->read.stripe = stripe;
-	mount->recall.kind = RECALL_FILES;
+	mount->listener = (struct listener){.library = library,
+					    .kind = RECALL_FILES,
+					    .listens = listens,
+					    .heard = on_recall,
+					    .ctx = mount};
+	listener_reset(&mount->listener);
 	mount->taken.attr = &mount->taken_attr;
 	for (uint32_t i = 0; i < CACHE_FILES; i++) {
 		mount->files[i].mount = mount;

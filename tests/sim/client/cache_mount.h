@@ -19,6 +19,7 @@
 #include "client/mount/core/rangeset.h"
 #include "tests/sim/client/cache_truth.h"
 #include "tests/sim/client/library.h"
+#include "tests/sim/client/listener.h"
 
 struct cache_group {
 	struct cache_truth truth;
@@ -36,9 +37,6 @@ struct cache_file {
 	struct rangeset dirty;
 	struct rangeset_batch sent;
 	DistributedFs__FileAttr sent_times;
-	/* True if, when `sent` left, the cluster's version was new enough to
-	 * keep the time of a late write. */
-	bool may_keep_time;
 	int64_t stamp_ns;
 	/* How many writes the program has made, and how many of them are sent
 	 * and committed. */
@@ -83,8 +81,10 @@ struct cache_mount {
 
 	/* The fields below simulate the mount's thread that waits for the
 	 * cluster's requests to return a delegation (recalls). */
-	bool is_listening;
-	struct recall recall;
+	/* The thread that returns file delegations, as in overlay.c. */
+	bool is_returning;
+	uint64_t return_timer;
+	struct listener listener;
 	struct file_deleg_return returning;
 	size_t drained_count;
 	uint8_t runs[CACHE_FILES * COMMAND_RUN_BYTES];

@@ -18,7 +18,6 @@
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
 #include "storaged/core/session/lapsed.h"
-#include "tests/sim/daemon/versions.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -208,8 +207,9 @@ void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 	uint64_t wanted;
 	const uint64_t number = delegations_recalled(kv, session, &wanted);
 
-	if (number == 0 || mount->is_polling || core->stopping ||
-	    core->is_acquiring || number == core->to_return.number ||
+	if (number == 0 || listener_is_awake(&mount->listener) ||
+	    core->stopping || core->is_acquiring ||
+	    number == core->to_return.number ||
 	    (number == core->number && core->state == DELEG_CORE_ENDING))
 		return;
 	world_violate(world_of(mount), 0, "hold-left",
@@ -385,7 +385,6 @@ static bool maybe_restart(struct deleg_mount *mount)
 
 static void flush(void *ctx);
 static void send_deposits(void *ctx);
-static void poll_for_recalls(void *ctx);
 
 static void wake_waiters(struct deleg_mount *mount)
 {
@@ -422,10 +421,8 @@ static void carry_out(struct deleg_mount *mount)
 		port_cancel(mount->library->port, mount->deposit_timer);
 		mount->deposit_timer = soon(mount, send_deposits, mount);
 	}
-	if ((effects & DELEG_CORE_LISTEN) && !mount->is_polling) {
-		mount->is_polling = true;
-		soon(mount, poll_for_recalls, mount);
-	}
+	if (effects & DELEG_CORE_LISTEN)
+		listener_wake(&mount->listener);
 	if (effects & (DELEG_CORE_WAKE | DELEG_CORE_LOST))
 		wake_waiters(mount);
 }
@@ -609,10 +606,6 @@ static void hear_batch(struct deleg_mount *mount, const struct call *call)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s gives up a hold that the cluster keeps: %s",
 			      name_of(mount), rfs_err_name(call->err));
-	/* At version 26 a quota can refuse late parts. */
-	if (call->err == RFS_ERR_DQUOT &&
-	    versions_has_old_node(world_of(mount)))
-		return;
 	check_guard(mount, hold);
 	if (is_late && hold == mount->lapsing_hold)
 		record_stop(mount, hold);
@@ -705,36 +698,23 @@ static void flush(void *ctx)
 	maybe_stall(mount, 0.015);
 }
 
-static void on_polled(void *ctx, struct call *call)
+static int64_t on_recall(void *ctx, const struct recall_notice *notice)
 {
 	struct deleg_mount *mount = ctx;
-	struct recall_notice notice;
-	const int64_t pause_ns =
-		recall_heard(&mount->recall, call->err, call->reply, &notice);
 
-	if (notice.object != 0) {
-		world_cover(world_of(mount),
-			    notice.object == mount->core.number
-				    ? COVER_HOLDS_RECALLED
-				    : COVER_STRAY_HOLDS_RECALLED);
-		deleg_core_recalled(&mount->core, now_of(mount), &notice);
-		carry_out(mount);
-	}
-	port_after(mount->library->port, pause_ns, poll_for_recalls, mount);
+	world_cover(world_of(mount), notice->object == mount->core.number
+					     ? COVER_HOLDS_RECALLED
+					     : COVER_STRAY_HOLDS_RECALLED);
+	deleg_core_recalled(&mount->core, now_of(mount), notice);
+	carry_out(mount);
+	return 0;
 }
 
-static void poll_for_recalls(void *ctx)
+static bool listens(void *ctx)
 {
-	struct deleg_mount *mount = ctx;
+	const struct deleg_mount *mount = ctx;
 
-	mount->is_polling = deleg_core_listens(&mount->core);
-	if (!mount->is_polling)
-		return;
-	struct call *call = library_call(mount->library, OP(NONE));
-
-	recall_request(&mount->recall, &call->request);
-	call->deadline_ns = now_of(mount).raw_ns + RECALL_POLL_LIMIT_NS;
-	library_run(call, on_polled, mount);
+	return deleg_core_listens(&mount->core);
 }
 
 /* --- other requests, as deleg_let_pass() --- */
@@ -836,7 +816,6 @@ static struct deleg_core_heat *heat_of(struct deleg_mount *mount, uint64_t dir)
 	return &heat->heat;
 }
 
-/* A node that has not reached COMMAND_VERSION_TIMES records no start. */
 static void note_start(struct deleg_mount *mount,
 		       const DistributedFs__FileReply *reply)
 {
@@ -846,8 +825,7 @@ static void note_start(struct deleg_mount *mount,
 
 	if (!deleg_begin_read(world_of(mount), &node, &kv))
 		return;
-	if (hold_records_find(&kv, reply->raft_index, &hold) &&
-	    hold.began_file_ns != 0) {
+	if (hold_records_find(&kv, reply->raft_index, &hold)) {
 		mount->newest_hold = hold.number;
 		mount->began_file_ns = reply->ts_ns;
 	}
@@ -901,12 +879,6 @@ static void on_page(void *ctx, struct call *call)
 	step_acquire(op);
 }
 
-/* At version 26 a hold lapses by inode. */
-static bool is_whole(const struct deleg_mount *mount)
-{
-	return !versions_began_old(world_of(mount));
-}
-
 static void end_acquire(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
@@ -922,8 +894,7 @@ static void end_acquire(struct deleg_op *op)
 	if (acquired == DELEG_CORE_HELD)
 		world_cover(world_of(mount),
 			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
-	if (acquired == DELEG_CORE_HELD && !acquire->goal.is_file &&
-	    is_whole(mount))
+	if (acquired == DELEG_CORE_HELD && !acquire->goal.is_file)
 		deleg_history_took(mount->group->history, mount->core.number,
 				   acquire->goal.ino);
 	if (acquired == DELEG_CORE_REFUSED)
@@ -1576,7 +1547,12 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	CHECK(mount != NULL);
 	mount->group = group;
 	mount->library = library;
-	mount->recall.kind = RECALL_HOLDS;
+	mount->listener = (struct listener){.library = library,
+					    .kind = RECALL_HOLDS,
+					    .listens = listens,
+					    .heard = on_recall,
+					    .ctx = mount};
+	listener_reset(&mount->listener);
 	mount->asks_for_guards = world_chance(library->world, 0.6);
 	mount->slept_ns =
 		port_boot_ns(library->port) - port_raw_ns(library->port);

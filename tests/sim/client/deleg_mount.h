@@ -41,6 +41,7 @@
 #include "common/table.h"
 #include "tests/sim/client/deleg_history.h"
 #include "tests/sim/client/library.h"
+#include "tests/sim/client/listener.h"
 
 #define DELEG_OP_DATA_MAX 128u
 
@@ -135,14 +136,14 @@ struct deleg_mount {
 	struct deleg_guard guarding;
 	/* True if the mount asks for delegations that guard (see `guarding`).
 	 * False imitates a mount that owns its directory alone (option -o
-	 * exclusive), or a mount of an earlier release. */
+	 * exclusive). */
 	bool asks_for_guards;
 	/* newest_hold is the id of the mount's latest delegation. Only
 	 * delegations whose start time is in the cluster's state count.
 	 * began_file_ns is that start time, in cluster time. */
 	uint64_t newest_hold;
 	int64_t began_file_ns;
-	struct recall recall;
+	struct listener listener;
 	struct table heats;
 	struct deleg_op *waiters; /* operations that wait for DELEG_CORE_WAKE */
 	struct deleg_op *writers; /* operations that have a file open */
@@ -174,7 +175,6 @@ struct deleg_mount {
 	uint64_t suspend_count;
 	uint64_t flush_timer, deposit_timer;
 	bool is_flushing;
-	bool is_polling;
 };
 
 /* Creates a simulated mount. commit_ns is the value of its option -o commit,

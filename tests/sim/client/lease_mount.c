@@ -244,36 +244,24 @@ static void before_suspend(void *mount)
 
 /* --- the listener --- */
 
-static void poll_recalls(void *ctx);
+#define HEARD_NS (100 * NS_PER_MS)
 
-static void on_poll(void *ctx, struct call *call)
+static int64_t on_recall(void *ctx, const struct recall_notice *notice)
 {
 	struct lease_mount *mount = ctx;
-	struct recall_notice notice;
-	const int64_t pause_ns =
-		recall_heard(&mount->recall, call->err, call->reply, &notice);
 
-	if (notice.object == 0) {
-		port_after(port_of(mount), pause_ns, poll_recalls, mount);
-		return;
-	}
-	mount->is_polling = false;
+	(void)notice;
 	lessee_heard(mount->lessee);
+	mount->has_heard = true;
 	lease_mount_wake(mount);
+	return HEARD_NS;
 }
 
-static void poll_recalls(void *ctx)
+static bool listens(void *ctx)
 {
-	struct lease_mount *mount = ctx;
+	const struct lease_mount *mount = ctx;
 
-	mount->is_polling = mount->lessee->may_have;
-	if (!mount->is_polling)
-		return;
-	struct call *call = library_call(mount->library, OP(NONE));
-
-	recall_request(&mount->recall, &call->request);
-	call->deadline_ns = port_raw_ns(port_of(mount)) + RECALL_POLL_LIMIT_NS;
-	library_run(call, on_poll, mount);
+	return mount->lessee->may_have;
 }
 
 /* --- steps --- */
@@ -290,6 +278,8 @@ static void end_step(struct lease_mount *mount,
 		    (uintmax_t)(answer->recalled ? answer->wanted : 0));
 	lessee_done(mount->lessee, &mount->step, answer,
 		    port_boot_ns(port_of(mount)));
+	if (mount->step.kind == LESSEE_ASK)
+		listener_wake(&mount->listener);
 	if (answer->count > 0)
 		lease_mount_check(mount);
 	lease_mount_later(mount, take_step, mount);
@@ -377,8 +367,10 @@ static void take_step(void *ctx)
 	mount->is_stepping = step->kind != LESSEE_WAIT;
 	mount->due_ns = INT64_MAX;
 	if (!mount->is_stepping) {
-		if (!mount->is_polling && !mount->lessee->must_check)
-			poll_recalls(mount);
+		if (mount->has_heard && !mount->lessee->must_check) {
+			mount->has_heard = false;
+			listener_wake(&mount->listener);
+		}
 		lease_mount_wake(mount);
 		return;
 	}
@@ -431,7 +423,12 @@ struct lease_mount *lease_mount_new(struct lease_group *group,
 	CHECK(mount->lessee != NULL);
 	mount->names.lessee = mount->lessee;
 	mount->names.hash = hash_key;
-	mount->recall.kind = RECALL_LEASE;
+	mount->listener = (struct listener){.library = library,
+					    .kind = RECALL_LEASE,
+					    .listens = listens,
+					    .heard = on_recall,
+					    .ctx = mount};
+	listener_reset(&mount->listener);
 	mount->due_ns = INT64_MAX;
 	port_before_suspend(library->port, before_suspend, mount);
 	DL_APPEND(group->mounts, mount);

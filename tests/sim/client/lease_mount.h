@@ -14,9 +14,9 @@
 #define RAFTFS_TESTS_SIM_CLIENT_LEASE_MOUNT_H
 
 #include "client/mount/core/lent_names.h"
-#include "client/mount/core/recall.h"
 #include "tests/sim/client/lease_kernel.h"
 #include "tests/sim/client/library.h"
+#include "tests/sim/client/listener.h"
 
 #define LEASE_NO_PLACE UINT32_MAX
 
@@ -68,8 +68,8 @@ struct lease_mount {
 	uint64_t step_timer;
 	int64_t due_ns; /* when step_timer fires */
 	bool is_stepping;
-	struct recall recall;
-	bool is_polling;
+	struct listener listener;
+	bool has_heard; /* The listener rests after a recall. */
 	/* The last session that asked for a directory delegation. */
 	uint64_t deleg_core_session;
 

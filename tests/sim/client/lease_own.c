@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/treehash.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/session/delegations.h"
 #include "storaged/request/convert.h"
 #include "tests/sim/client/lease_mount.h"
 
@@ -261,6 +262,9 @@ static void ask_for_hold(void *ctx)
 	struct call *call = hold_call(change, OP(HOLD_LEASED));
 
 	call->request.ino = change->request.ino;
+	call->request.reserves = call->request.lapses = true;
+	call->request.stops = call->request.guards = true;
+	call->request.hold_names_max = DELEGATIONS_DIR_MAX;
 	library_run(call, on_hold, change);
 }
 

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/mount/core/recall.h"
 #include "common/check.h"
+#include "tests/sim/client/listener.h"
 
 #define SWEEP_NS  (20 * NS_PER_MS)  /* the sweeper is up to so late */
-#define RECALL_NS (100 * NS_PER_MS) /* the listener waits for the return */
+#define RECALL_NS NS_PER_SEC	    /* the listener waits for the return */
 #define GATHER_NS (200 * NS_PER_MS) /* of unsent changes */
 #define AGAIN_NS  (10 * NS_PER_MS)
 #define DIRTY_MAX 1024u
@@ -23,6 +23,7 @@
 
 struct entry {
 	struct lock_mount *mount;
+	bool has_heard; /* The listener rests after a recall of this file. */
 	bool exists;
 	bool taken;
 	bool kicked;
@@ -50,8 +51,7 @@ struct lock_mount {
 	struct lock_checks *checks;
 	struct library *library;
 	struct entry entries[LOCK_FILES];
-	struct recall recall;
-	bool listens;
+	struct listener listener;
 	bool crashes;
 	bool commits; /* -o commit */
 	bool is_sending;
@@ -367,6 +367,10 @@ static bool meet_need(struct entry *entry, enum lockfile_need need)
 		request->answer(request->ctx, NULL, 0);
 		return false;
 	default:
+		if (entry->has_heard && !file->recalled) {
+			entry->has_heard = false;
+			listener_wake(&entry->mount->listener);
+		}
 		end_round(entry);
 		return true;
 	}
@@ -401,46 +405,33 @@ static void drive(void *ctx)
 
 /* --- recalls --- */
 
-static void poll_node(void *ctx);
-
-static void on_notice(void *ctx, struct call *call)
+static int64_t on_notice(void *ctx, const struct recall_notice *notice)
 {
 	struct lock_mount *mount = ctx;
-	struct recall_notice notice;
-	int64_t pause_ns =
-		recall_heard(&mount->recall, call->err, call->reply, &notice);
 
 	for (uint32_t file = 0; file < LOCK_FILES; file++) {
 		struct entry *entry = &mount->entries[file];
 
-		if (!entry->exists || entry->file.ino != notice.object)
+		if (!entry->exists || entry->file.ino != notice->object)
 			continue;
-		if (notice.recalled)
-			entry->file.recalled = true;
-		if (notice.recalled || entry->taken ||
+		if (notice->recalled)
+			entry->file.recalled = entry->has_heard = true;
+		if (notice->recalled || entry->taken ||
 		    entry->file.requests != NULL)
 			kick(entry);
+		return notice->recalled ? RECALL_NS : 0;
 	}
-	if (notice.recalled)
-		pause_ns += RECALL_NS;
-	library_after(mount->library, pause_ns, poll_node, mount);
+	return 0;
 }
 
-static void poll_node(void *ctx)
+static bool has_entries(void *ctx)
 {
-	struct lock_mount *mount = ctx;
+	const struct lock_mount *mount = ctx;
 
-	mount->listens = false;
 	for (uint32_t file = 0; file < LOCK_FILES; file++)
-		mount->listens |= mount->entries[file].exists;
-	if (!mount->listens)
-		return;
-	struct call *call =
-		library_call(mount->library, DISTRIBUTED_FS__FILE_OP__OP_NONE);
-
-	recall_request(&mount->recall, &call->request);
-	call->deadline_ns = raw_ns(mount) + RECALL_POLL_LIMIT_NS;
-	library_run(call, on_notice, mount);
+		if (mount->entries[file].exists)
+			return true;
+	return false;
 }
 
 /* --- the next session, as next_session.c and locks.c --- */
@@ -662,8 +653,8 @@ static void crash(void *ctx)
 	for (uint32_t file = 0; file < LOCK_FILES; file++)
 		if (mount->entries[file].exists)
 			resume_entry(&mount->entries[file]);
-	mount->recall = (struct recall){.kind = RECALL_LOCKS};
-	poll_node(mount);
+	listener_reset(&mount->listener);
+	listener_wake(&mount->listener);
 	mount->events->crashed(mount->ctx);
 }
 
@@ -683,7 +674,12 @@ struct lock_mount *lock_mount_new(struct lock_checks *checks,
 	mount->commits = !mount->crashes && world_chance(checks->world, 0.6);
 	mount->events = events;
 	mount->ctx = ctx;
-	mount->recall.kind = RECALL_LOCKS;
+	mount->listener = (struct listener){.library = library,
+					    .kind = RECALL_LOCKS,
+					    .listens = has_entries,
+					    .heard = on_notice,
+					    .ctx = mount};
+	listener_reset(&mount->listener);
 	for (uint32_t file = 0; file < LOCK_FILES; file++)
 		mount->entries[file].mount = mount;
 	return mount;
@@ -705,10 +701,9 @@ lock_mount_ask(struct lock_mount *mount, const struct lock_mount_request *asked)
 	if (!entry->exists) {
 		lockfile_init(&entry->file, mount->checks->inos[asked->file]);
 		save(entry);
+		listener_wake(&mount->listener);
 	}
 	entry->exists = true;
-	if (!mount->listens)
-		poll_node(mount);
 	if (entry->taken || entry->kicked ||
 	    !lockfile_is_quick(&entry->file, &request->base,
 			       library_session(library))) {

@@ -5,7 +5,8 @@
 
 #define DAEMON_COVERAGE_MAP(X)                                                 \
 	X(FOUNDED_APART, "clusters founded with an absent node", false)        \
-	X(FOUNDED_OLD, "clusters founded by an earlier release", false)        \
+	X(POLLS_COMBINED, "polls for several kinds of recall", false)          \
+	X(FOUNDED_OLD, "logs that began with an old format", false)            \
 	X(CHUNKS_PUT, "chunks sent to peers", true)                            \
 	X(CHUNKS_CASCADED, "chunks that a peer had to pass on", true)          \
 	X(PEERS_ASIDE, "reports of a bad hop in a cascade", true)              \

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "client/lib/core/belonging.h"
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
@@ -19,6 +20,7 @@ struct port {
 	uint32_t uid;
 	bool spared;
 	bool remote;
+	struct belonging belonging;
 	void (*sleep_hook)(void *ctx);
 	void *sleep_ctx;
 	bool suspended;
@@ -252,6 +254,16 @@ static void resume(void *ctx)
 		conn_resume(conn->conn);
 }
 
+/* A simulated world has one cluster, and no committed entry is given up. */
+static void check_belonging(struct port *port,
+			    const DistributedFs__FileReply *reply)
+{
+	if (reply->id != 0 && !belonging_take(&port->belonging, reply))
+		world_violate(port->task->world, 0, "client-disowned",
+			      "%s is taken for a client of another cluster: %s",
+			      port->task->name, reply->reason);
+}
+
 /* The callback may freeze or kill the port while more frames are in the buffer.
  */
 static void on_frame(struct conn *from, void *ctx, const struct frame *frame)
@@ -266,6 +278,7 @@ static void on_frame(struct conn *from, void *ctx, const struct frame *frame)
 		frame_unpack(frame, &distributed_fs__file_reply__descriptor);
 
 	CHECK(reply && frame->type == FRAME_FILES_REPLY);
+	check_belonging(conn->port, (const DistributedFs__FileReply *)reply);
 	conn->events->reply(conn->ctx, conn,
 			    (const DistributedFs__FileReply *)reply);
 	frame_free(reply);
@@ -313,9 +326,12 @@ struct port_conn *port_connect(struct port *port, uint32_t node,
 void port_send(struct port_conn *conn,
 	       const DistributedFs__FileRequest *request)
 {
+	DistributedFs__FileRequest named = *request;
+
+	belonging_name(&conn->port->belonging.mark, &named);
 	if (conn->conn)
-		(void)!conn_send(conn->conn, FRAME_FILES_REQUEST,
-				 &request->base, -1);
+		(void)!conn_send(conn->conn, FRAME_FILES_REQUEST, &named.base,
+				 -1);
 }
 
 void port_close(struct port_conn *conn)

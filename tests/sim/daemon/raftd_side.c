@@ -23,6 +23,8 @@
 #include "tests/sim/network.h"
 #include "tests/sim/raft_host.h"
 
+#define LINEAGE UINT64_C(0x5eed) /* A simulated world has one cluster. */
+
 #define CHECK_EVERY_NS (250 * NS_PER_MS)
 #define ASK_EVERY_NS   NS_PER_SEC
 
@@ -314,6 +316,7 @@ static void tell_members(struct raftd_side *side)
 	}
 	message.index = now->index;
 	message.joint = now->joint;
+	message.lineage = LINEAGE;
 	message.n_members = now->count;
 	message.members = list;
 	storage_members(side->storage, &message);

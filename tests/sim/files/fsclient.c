@@ -256,8 +256,6 @@ static void on_reply(void *ctx, struct port_conn *conn,
 		take_session(client, reply);
 	else if (err == RFS_ERR_IO && !fsmodel_is_read(client->op.kind))
 		take_refusal(client, err); /* an upload met a failing sync */
-	else if (err == RFS_ERR_NOTSUP && client->op.kind == FS_DEFAULT_WINDOW)
-		take_refusal(client, err); /* the version has not risen yet */
 	else if (!is_refusal(err))
 		take_answer(client, reply);
 	else if (fsmodel_is_read(client->op.kind))

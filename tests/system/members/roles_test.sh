@@ -19,16 +19,7 @@ for conf in "$W"/n[1-4]/raftfs.conf; do
 	sed -i '/^node "n3"/,/^}/d' "$conf"
 	echo "node n3 { id = 3 address = 10.77.7.3 role = witness $(<"$W/n3/key.line") }" >>"$conf"
 done
-# The version does not rise before each storaged has told its own.
-mkdir "$W/mute" && cp "$B"/raftfs-{supervisor,raftd,timesyncd,monitor} "$W/mute" &&
-	printf '#!/bin/sh\nexec sleep 600\n' >"$W/mute/raftfs-storaged" && chmod +x "$W/mute/raftfs-storaged"
-programs[3]=$W/mute
 start 1 2 3
-wait_until 3 serving 1 && refuses 'roles need cluster version 29' on 1 -t 1 members role n2 keep-all
-ok "roles wait for the version of the cluster" $?
-crash 3
-programs[3]=$B
-start 3
 head -c 3M /dev/urandom >"$W/file"
 wait_until 30 serving && rfs 1 put "$W/file" /file || exit 2
 

@@ -31,7 +31,7 @@ static inline bool blocks_skip(struct raftfs *fs, uint64_t empty_dir)
 {
 	struct call call;
 
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD);
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED);
 	call.request.ino = empty_dir;
 	const uint64_t hold = blocks_commit(fs, &call);
 

@@ -688,7 +688,7 @@ static bool all_have_risen(struct trio *trio)
 {
 	version_look(&trio->nodes[0].s.version);
 	for (uint32_t i = 0; i < trio->count; i++)
-		if (cluster_version(trio->nodes[i].s.cluster) < COMMAND_VERSION)
+		if (state_format(trio->nodes[i].s.state) < COMMAND_VERSION)
 			return false;
 	return true;
 }

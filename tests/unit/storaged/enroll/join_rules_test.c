@@ -330,13 +330,10 @@ static void the_room_follows_role_and_disks(void **state)
 	assert_non_null(strstr(join.reason, "in data_dir"));
 }
 
-static void a_role_needs_the_version_and_a_data_node(void **state)
+static void a_witness_needs_a_data_node(void **state)
 {
 	(void)state;
 	join.node.role = ROLE_WITNESS;
-	join.version = COMMAND_VERSION_ROLES - 1;
-	assert_int_equal(place(), RFS_ERR_VERSION);
-	join.version = COMMAND_VERSION_ROLES;
 	assert_int_equal(place(), RFS_ERR_OK);
 	add_member(2, true);
 	add_member(3, true);
@@ -352,7 +349,6 @@ static void a_replacement_inherits_the_role(void **state)
 	add_member(2, true);
 	abouts[1].role = ROLE_WITNESS;
 	strcpy(join.node.name, "n2");
-	join.version = COMMAND_VERSION_ROLES;
 	join.replaces = true;
 	assert_int_equal(place(), RFS_ERR_OK);
 	assert_int_equal(join.node.role, ROLE_WITNESS);
@@ -379,7 +375,7 @@ int main(void)
 		TEST(the_last_copy_leaves_only_by_force),
 		TEST(a_disk_needs_room_for_what_no_store_takes),
 		TEST(the_room_follows_role_and_disks),
-		TEST(a_role_needs_the_version_and_a_data_node),
+		TEST(a_witness_needs_a_data_node),
 		TEST(a_replacement_inherits_the_role),
 		TEST(only_chunks_of_a_former_member_stay),
 		TEST(the_keys_of_members_tell_clusters_of_one_name_apart),

@@ -47,7 +47,7 @@ static void only_work_of_the_user_counts(void **state)
 	serve(meter, OP(WRITE), RFS_ERR_OK);
 	serve(meter, OP(WRITE), RFS_ERR_NOSPC);
 	serve(meter, OP(RENEW_SESSION), RFS_ERR_OK);
-	serve(meter, OP(LOCK_EVENTS), RFS_ERR_OK);
+	serve(meter, OP(RECALLS), RFS_ERR_OK);
 	serve(meter, OP(WATCH), RFS_ERR_OK);
 	client = report(meters)->clients[0];
 	assert_int_equal(client->reads->count, 1);

@@ -293,7 +293,6 @@ static void what_is_not_listed_is_refused(void **state)
 {
 	const DistributedFs__FileOp ops[] = {OP(PAGE),
 					     OP(OPEN_VIEW),
-					     OP(HOLD),
 					     OP(SET_QUOTA),
 					     OP(SNAPSHOT),
 					     OP(REMOVE_SNAPSHOT),
@@ -1598,10 +1597,6 @@ static void a_reader_recalls_the_file_of_a_remote_client(void **state)
 		assert_int_equal(ask(OP(LEASES), file, ""), RFS_ERR_OK);
 		assert_int_not_equal(reply->value, 0);
 	} while (!reply->lease_recalled);
-	prepare(OP(LOCK_EVENTS), (struct handle){0}, "");
-	request.flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES;
-	assert_int_equal(send_remote(), RFS_ERR_OK);
-	assert_int_equal(reply->locks_ino, file.ino);
 	prepare(OP(RECALLS), (struct handle){0}, "");
 	request.flags = UINT32_MAX;
 	assert_int_equal(send_remote(), RFS_ERR_OK);

@@ -211,7 +211,7 @@ static void what_is_done_under_a_hold_is_in_the_view(void **state)
 	DistributedFs__FileRequest view = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	DistributedFs__FileRequest batch = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
-	hold.op = DISTRIBUTED_FS__FILE_OP__OP_HOLD;
+	hold.op = DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED;
 	hold.ino = INODE_ROOT;
 	assert_int_equal(trio_ask(trio, 1, &hold), RFS_ERR_OK);
 	batch.target_ino = trio->reply->raft_index;

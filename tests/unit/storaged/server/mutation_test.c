@@ -11,6 +11,7 @@
 
 #include "storaged/auth/receipts.h"
 #include "storaged/core/batch.h"
+#include "storaged/disk/state.h"
 #include "storaged/peer/cluster.h"
 #include "tests/unit/storaged/trio.h"
 
@@ -168,7 +169,7 @@ static enum rfs_err set_acl(struct trio *trio, uint32_t node)
 }
 
 /* Asks node 2 for a delegation, as a mount does, and returns the traits of the
- * logged command. `guards` is false for a mount that knows no guards. */
+ * logged command. `guards` is false for a mount that owns its directory. */
 static uint32_t hold_traits(struct trio *trio, bool guards)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
@@ -176,7 +177,6 @@ static uint32_t hold_traits(struct trio *trio, bool guards)
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED;
 	request.ino = INODE_ROOT;
-	request.reserves = request.lapses = request.stops = true;
 	request.guards = guards;
 	request.hold_names_max = 100;
 	assert_int_equal(trio_ask(trio, 2, &request), RFS_ERR_OK);
@@ -191,29 +191,85 @@ static uint32_t hold_traits(struct trio *trio, bool guards)
 
 static bool has_risen(struct trio *trio)
 {
-	return cluster_version(trio->nodes[0].s.cluster) == COMMAND_VERSION;
+	return state_format(trio->nodes[0].s.state) == COMMAND_VERSION;
+}
+
+/* If true, the newest format stands for the next one, which not every allowed
+ * peer can apply. */
+static bool plays_next_format;
+
+uint32_t __real_cluster_version(const struct cluster *cluster);
+uint32_t __wrap_cluster_version(const struct cluster *cluster);
+
+static struct trio *played;
+
+uint32_t __wrap_cluster_version(const struct cluster *cluster)
+{
+	if (!plays_next_format)
+		return __real_cluster_version(cluster);
+	for (uint32_t i = 0; played != NULL && i < played->count; i++) {
+		const struct storaged *s = &played->nodes[i].s;
+
+		if (s->cluster == cluster &&
+		    state_format(s->state) == COMMAND_VERSION)
+			return COMMAND_VERSION;
+	}
+	return COMMAND_VERSION - 1;
+}
+
+static int before_next_format(void **state)
+{
+	plays_next_format = true;
+	trio_setup_old(state);
+	played = *state;
+	return 0;
+}
+
+static int end_play(void **state)
+{
+	plays_next_format = false;
+	played = NULL;
+	return end(state);
+}
+
+/* Only the newest format has this command. */
+static enum rfs_err forget_window(struct trio *trio)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	request.op = DISTRIBUTED_FS__FILE_OP__OP_FORGET;
+	return trio_ask(trio, 2, &request);
+}
+
+static void expect_all_features(struct trio *trio)
+{
+	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
+	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
+	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_GUARDING));
+	trio_until(trio, has_risen);
 }
 
 static void a_new_cluster_has_all_features_while_a_node_is_away(void **state)
 {
 	trio_setup_unmet(state);
-	struct trio *trio = *state;
-
-	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
-	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
-	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_WHOLE));
+	expect_all_features(*state);
 }
 
-static void an_absent_member_holds_the_version_back(void **state)
+static void an_old_log_is_raised_while_a_node_is_away(void **state)
+{
+	trio_setup_old(state);
+	expect_all_features(*state);
+}
+
+static void an_absent_member_holds_the_next_version_back(void **state)
 {
 	DistributedFs__StorageStatus status =
 		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
 	struct trio *trio = *state;
 
-	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
-	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_WALK));
+	assert_int_equal(forget_window(trio), RFS_ERR_NOTSUP);
 	version_report(&trio->nodes[0].s.version, &status);
-	assert_int_equal(status.cluster_version, 26);
+	assert_int_equal(status.cluster_version, COMMAND_VERSION - 1);
 	assert_string_equal(status.version_awaits, "n3 (not connected)");
 }
 
@@ -227,16 +283,12 @@ static void a_node_that_lags_uses_the_clusters_version(void **state)
 	trio_stop(trio, 3);
 	trio->nodes[1].attached =
 		true; /* entries come with its next question */
-	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_GUARDING));
+	assert_int_equal(forget_window(trio), RFS_ERR_OK);
 }
 
 static void a_hold_without_guards_records_its_start(void **state)
 {
-	struct trio *trio = *state;
-
-	trio_start(trio, 3);
-	trio_until(trio, has_risen);
-	assert_int_equal(hold_traits(trio, false), HOLD_UP_TO(HOLD_TIMED));
+	assert_int_equal(hold_traits(*state, false), HOLD_UP_TO(HOLD_TIMED));
 }
 
 /* Writes two ranges or one, and returns the slices of the entry. A node's first
@@ -289,11 +341,6 @@ static void a_synced_write_is_one_entry_with_its_data(void **state)
 	assert_int_equal(synced_slices(*state, 2, 0), 4);
 }
 
-static void an_older_cluster_stores_a_synced_write_as_chunks(void **state)
-{
-	assert_int_equal(synced_slices(*state, 1, 5000), 0);
-}
-
 int main(void)
 {
 #define OF_THREE(test) cmocka_unit_test_setup_teardown(test, three, end)
@@ -301,23 +348,20 @@ int main(void)
 		OF_THREE(deposits_are_appended_in_one_step),
 		OF_THREE(receipts_are_void_once_the_members_have_changed),
 		OF_THREE(a_synced_write_is_one_entry_with_its_data),
-		cmocka_unit_test_setup_teardown(
-			an_older_cluster_stores_a_synced_write_as_chunks,
-			trio_setup_old, end),
 		OF_THREE(what_is_no_receipt_is_refused),
 		OF_THREE(an_empty_piece_asks_whether_the_node_takes_deposits),
 		cmocka_unit_test_teardown(
 			a_new_cluster_has_all_features_while_a_node_is_away,
 			end),
+		cmocka_unit_test_teardown(
+			an_old_log_is_raised_while_a_node_is_away, end),
 		cmocka_unit_test_setup_teardown(
-			an_absent_member_holds_the_version_back, trio_setup_old,
-			end),
+			an_absent_member_holds_the_next_version_back,
+			before_next_format, end_play),
 		cmocka_unit_test_setup_teardown(
 			a_node_that_lags_uses_the_clusters_version,
-			trio_setup_old, end),
-		cmocka_unit_test_setup_teardown(
-			a_hold_without_guards_records_its_start, trio_setup_old,
-			end),
+			before_next_format, end_play),
+		OF_THREE(a_hold_without_guards_records_its_start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

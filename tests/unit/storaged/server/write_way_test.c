@@ -41,7 +41,7 @@ enum obstacle {
 	WITNESS,
 	SLOW_WITNESS,
 	SLOW_LOG,
-	OLD_VERSION,
+	OTHER_COMMAND,
 	NO_INLINE,
 };
 
@@ -80,7 +80,7 @@ static const struct row {
 	{LARGE, SYNCED, WITNESS, WRITE_WAY_STAGED, 0},
 	{LARGE, SYNCED, SLOW_WITNESS, WRITE_WAY_STAGED, 0},
 	{LARGE, SYNCED, SLOW_LOG, WRITE_WAY_STAGED, 0},
-	{LARGE, SYNCED, OLD_VERSION, WRITE_WAY_STAGED, 0},
+	{LARGE, SYNCED, OTHER_COMMAND, WRITE_WAY_STAGED, 0},
 	{1, SYNCED, NO_INLINE, WRITE_WAY_STAGED, 0},
 
 	{LARGE, 0, NONE, WRITE_WAY_CHUNK, 2},
@@ -103,7 +103,7 @@ static enum write_way way_of(const struct row *row)
 		.log_bytes = obstacle == SLOW_LOG ? LARGE - 1 : LARGE,
 		.has_room = obstacle != FULL,
 		.has_witness = obstacle == WITNESS || obstacle == SLOW_WITNESS,
-		.knows_slices = obstacle != OLD_VERSION,
+		.takes_slices = obstacle != OTHER_COMMAND,
 	});
 }
 

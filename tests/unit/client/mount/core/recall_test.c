@@ -8,60 +8,6 @@
 #include "client/mount/core/recall.h"
 #include "common/check.h"
 
-static DistributedFs__FileRequest request_of(const struct recall *recall)
-{
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
-
-	recall_request(recall, &request);
-	assert_int_equal(request.op, DISTRIBUTED_FS__FILE_OP__OP_LOCK_EVENTS);
-	return request;
-}
-
-static void a_poll_for_locks_goes_on_after_the_last_event(void **state)
-{
-	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct recall recall = {.kind = RECALL_LOCKS};
-	struct recall_notice notice;
-
-	(void)state;
-	reply.locks_ino = 5;
-	reply.raft_index = 40;
-	assert_int_equal(recall_heard(&recall, RFS_ERR_OK, &reply, &notice), 0);
-	assert_int_equal(notice.object, 5);
-	assert_false(notice.recalled);
-	assert_int_equal(recall_heard(&recall, RFS_ERR_OK, &reply, &notice), 0);
-	assert_true(recall_heard(&recall, RFS_ERR_CLOSED, NULL, &notice) > 0);
-	assert_int_equal(notice.object, 0);
-	assert_int_equal(request_of(&recall).cookie, 40);
-	assert_int_equal(request_of(&recall).flags, 0);
-}
-
-static void only_a_repeated_recall_is_followed_by_a_pause(void **state)
-{
-	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct recall_notice notice;
-
-	(void)state;
-	reply.locks_ino = 5;
-	reply.locks_lent = true;
-	reply.value = 9;
-	for (int holds = 0; holds < 2; holds++) {
-		struct recall recall = {.kind = holds ? RECALL_HOLDS
-						      : RECALL_LOCKS};
-
-		assert_int_equal(request_of(&recall).flags, holds);
-		assert_int_equal(
-			recall_heard(&recall, RFS_ERR_OK, &reply, &notice), 0);
-		assert_true(notice.recalled);
-		assert_int_equal(notice.object, holds ? 9 : 5);
-		assert_true(recall_heard(&recall, RFS_ERR_OK, &reply, &notice) >
-			    0);
-		assert_true(notice.recalled);
-	}
-}
-
-/* --- all kinds together --- */
-
 #define OP(name)  DISTRIBUTED_FS__FILE_OP__OP_##name
 #define BIT(kind) (1u << RECALL_##kind)
 #define NOW_NS	  NS_PER_SEC
@@ -99,6 +45,42 @@ static enum recall_kind end(int index, DistributedFs__FileReply reply)
 				  .reply = &reply};
 
 	return recall_polls_ended(&all, index, &call, NOW_NS, &heard);
+}
+
+static void a_poll_for_locks_goes_on_after_the_last_event(void **state)
+{
+	(void)state;
+	recall_polls_init(&all);
+	for (int i = 0; i < 2; i++) {
+		END(next(BIT(LOCKS)), .recall_kinds = BIT(LOCKS),
+		    .locks_ino = 5, .raft_index = 40);
+		assert_int_equal(heard.object, 5);
+		assert_false(heard.recalled);
+		assert_int_equal(all.paused_until_ns[RECALL_LOCKS], NOW_NS);
+	}
+	END(next(BIT(LOCKS)), .err = RFS_ERR_CLOSED);
+	assert_true(all.paused_until_ns[RECALL_LOCKS] > NOW_NS);
+	assert_int_equal(heard.object, 0);
+	const int poll = expect_poll(BIT(LOCKS), OP(RECALLS), BIT(LOCKS));
+
+	assert_int_equal(calls[poll].request.cookie, 40);
+}
+
+static void only_a_repeated_recall_is_followed_by_a_pause(void **state)
+{
+	(void)state;
+	recall_polls_init(&all);
+	for (unsigned int kind = RECALL_LOCKS; kind <= RECALL_HOLDS; kind++) {
+		for (int is_repeated = 0; is_repeated < 2; is_repeated++) {
+			END(next(1u << kind), .recall_kinds = 1u << kind,
+			    .locks_ino = 5, .locks_lent = true, .value = 9);
+			assert_true(heard.recalled);
+			assert_int_equal(heard.object,
+					 kind == RECALL_HOLDS ? 9 : 5);
+			assert_int_equal(all.paused_until_ns[kind] > NOW_NS,
+					 is_repeated);
+		}
+	}
 }
 
 static void a_repeated_recall_pauses_only_its_own_kind(void **state)

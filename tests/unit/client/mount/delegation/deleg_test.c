@@ -73,8 +73,8 @@ static void answer_about_hold(struct scene *scene,
 	} else if (request->op == OP(HOLD_NUMBERS)) {
 		reply->err = wanted != 0 ? RFS_ERR_BUSY : RFS_ERR_OK;
 		reply->value = FIRST_INO;
-	} else if (request->op == OP(RECALLS) ||
-		   request->op == OP(LOCK_EVENTS)) {
+	} else if (request->op == OP(RECALLS)) {
+		reply->recall_kinds = 1u << RECALL_HOLDS;
 		reply->value = wanted != 0 ? scene->recalled : 0;
 		if (reply->value == 0)
 			reply->err = RFS_ERR_INVALID; /* the listener pauses */
