@@ -256,6 +256,8 @@ static void on_hold(void *ctx, struct call *call)
 	library_run(numbers, on_numbers, change);
 }
 
+/* This mount never returns a hold whose answer it has missed. So it asks for no
+ * guard, like a mount with -o exclusive. deleg_mount.c has guards. */
 static void ask_for_hold(void *ctx)
 {
 	struct change *change = ctx;
@@ -263,7 +265,7 @@ static void ask_for_hold(void *ctx)
 
 	call->request.ino = change->request.ino;
 	call->request.reserves = call->request.lapses = true;
-	call->request.stops = call->request.guards = true;
+	call->request.stops = true;
 	call->request.hold_names_max = DELEGATIONS_DIR_MAX;
 	library_run(call, on_hold, change);
 }

@@ -645,7 +645,8 @@ static void no_inode_number_is_used_twice(void **state)
 	assert_int_equal(send_part(remove), RFS_ERR_OK);
 	next_ino = old.ino;
 	assert_int_equal(send_part(create), RFS_ERR_INVALID);
-	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_part(create), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
 	take_hold(top);
 	assert_int_equal(send_part(create), RFS_ERR_OK);
 	assert_int_equal(send_part(remove), RFS_ERR_OK);
@@ -847,9 +848,14 @@ static void a_hold_that_left_the_export_is_recalled(void **state)
 
 	(void)state;
 	take_hold(below);
+	/* The rename of any other session would recall the hold by itself. */
+	const uint64_t local_session = trio->session;
+
+	trio->session = session;
 	prepare(OP(RENAME), ci, "dir");
 	request.target_ino = 1;
 	send_local();
+	trio->session = local_session;
 	assert_false(is_recalled(trio));
 	assert_int_equal(ask_for_hold(below, hold), RFS_ERR_STALE);
 	create.ino = below.ino;
