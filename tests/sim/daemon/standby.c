@@ -96,7 +96,8 @@ static void write_next(void *ctx)
 	library_run(call, on_written, writer);
 }
 
-/* They begin on all nodes, also on the thin one, and go to any node after a failure. */
+/* They begin on all nodes, also on the thin one, and go to any node after a
+ * failure. */
 static void start_writers(struct standby *standby)
 {
 	struct world *world = standby->world;
