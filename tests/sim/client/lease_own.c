@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/treehash.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/session/delegations.h"
 #include "storaged/request/convert.h"
 #include "tests/sim/client/lease_mount.h"
 
@@ -255,12 +256,17 @@ static void on_hold(void *ctx, struct call *call)
 	library_run(numbers, on_numbers, change);
 }
 
+/* This mount never returns a hold whose answer it has missed. So it asks for no
+ * guard, like a mount with -o exclusive. deleg_mount.c has guards. */
 static void ask_for_hold(void *ctx)
 {
 	struct change *change = ctx;
 	struct call *call = hold_call(change, OP(HOLD_LEASED));
 
 	call->request.ino = change->request.ino;
+	call->request.reserves = call->request.lapses = true;
+	call->request.stops = true;
+	call->request.hold_names_max = DELEGATIONS_DIR_MAX;
 	library_run(call, on_hold, change);
 }
 

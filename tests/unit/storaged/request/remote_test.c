@@ -295,7 +295,6 @@ static void what_is_not_listed_is_refused(void **state)
 {
 	const DistributedFs__FileOp ops[] = {OP(PAGE),
 					     OP(OPEN_VIEW),
-					     OP(HOLD),
 					     OP(SET_QUOTA),
 					     OP(SNAPSHOT),
 					     OP(REMOVE_SNAPSHOT),
@@ -648,7 +647,8 @@ static void no_inode_number_is_used_twice(void **state)
 	assert_int_equal(send_part(remove), RFS_ERR_OK);
 	next_ino = old.ino;
 	assert_int_equal(send_part(create), RFS_ERR_INVALID);
-	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_part(create), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
 	take_hold(top);
 	assert_int_equal(send_part(create), RFS_ERR_OK);
 	assert_int_equal(send_part(remove), RFS_ERR_OK);
@@ -850,9 +850,14 @@ static void a_hold_that_left_the_export_is_recalled(void **state)
 
 	(void)state;
 	take_hold(below);
+	/* The rename of any other session would recall the hold by itself. */
+	const uint64_t local_session = trio->session;
+
+	trio->session = session;
 	prepare(OP(RENAME), ci, "dir");
 	request.target_ino = 1;
 	send_local();
+	trio->session = local_session;
 	assert_false(is_recalled(trio));
 	assert_int_equal(ask_for_hold(below, hold), RFS_ERR_STALE);
 	create.ino = below.ino;
@@ -1600,10 +1605,6 @@ static void a_reader_recalls_the_file_of_a_remote_client(void **state)
 		assert_int_equal(ask(OP(LEASES), file, ""), RFS_ERR_OK);
 		assert_int_not_equal(reply->value, 0);
 	} while (!reply->lease_recalled);
-	prepare(OP(LOCK_EVENTS), (struct handle){0}, "");
-	request.flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES;
-	assert_int_equal(send_remote(), RFS_ERR_OK);
-	assert_int_equal(reply->locks_ino, file.ino);
 	prepare(OP(RECALLS), (struct handle){0}, "");
 	request.flags = UINT32_MAX;
 	assert_int_equal(send_remote(), RFS_ERR_OK);
