@@ -33,6 +33,8 @@ struct chunks {
 	_Atomic uint64_t tmp_next;
 	struct direct direct;
 	_Atomic bool has_links; /* a hard link has worked */
+	/* A file has replaced another, and the sync of its name has failed. */
+	_Atomic bool has_doubtful_name;
 	_Atomic int64_t bytes;
 	_Atomic uint32_t walked_dirs; /* by chunks_walk(); they hold: */
 	_Atomic int64_t walked_bytes;
@@ -418,6 +420,11 @@ static enum rfs_err already_here(struct chunks *chunks,
 		close(fd);
 		return RFS_ERR_EXIST;
 	}
+	/* Only another rename makes the next sync write such a name (D2). */
+	if (chunks->has_doubtful_name) {
+		close(fd);
+		return RFS_ERR_NOENT;
+	}
 	uint8_t *data = malloc(file.bytes);
 	err = data ? disk_read(fd, data, file.bytes, file.data_offset)
 		   : RFS_ERR_NOMEM;
@@ -433,6 +440,7 @@ static enum rfs_err already_here(struct chunks *chunks,
 struct aside {
 	int fd; /* closed once it has its name; -1: nothing to rename */
 	int old_fd; /* of the bundle whose chunk it replaces, or -1 */
+	bool is_new; /* no file had the chunk's name before */
 	char name[40];
 };
 
@@ -512,6 +520,15 @@ static enum rfs_err give_name(struct chunks *chunks, const char *aside,
 	return chunk_names_give(&chunks->names, chunks->tmp_fd, aside, id, call);
 }
 
+/* Unlike !chunks_has(), this is false if the disk cannot tell. */
+static bool is_absent(const struct chunks *chunks, uint64_t id)
+{
+	char path[CHUNK_PATH_BYTES];
+
+	chunk_file_path(id, path);
+	return faccessat(chunks->dir_fd, path, F_OK, 0) != 0 && errno == ENOENT;
+}
+
 static void put_name(struct chunks *chunks, struct chunk_put *put,
 		     struct aside *aside)
 {
@@ -523,6 +540,7 @@ static void put_name(struct chunks *chunks, struct chunk_put *put,
 		aside->old_fd = open_if_shared(chunks, put->id);
 	if (put->err == RFS_ERR_OK && fdatasync(aside->fd) != 0)
 		put->err = rfs_err_from_errno(errno);
+	aside->is_new = is_absent(chunks, put->id);
 	if (put->err == RFS_ERR_OK)
 		put->err = give_name(chunks, aside->name, put->id, renameat);
 	if (put->err == RFS_ERR_OK) {
@@ -551,7 +569,8 @@ enum rfs_err chunks_sync_names(struct chunks *chunks, const uint64_t *ids,
 
 /* Neighbours in a batch mostly share their directory: sync each run once. A
  * new name whose sync failed is taken back: the next sync could succeed
- * without having written it. A replacement stays, because the old file is gone. */
+ * without having written it. A replacement stays, because the old file is gone,
+ * and this node may have answered for that copy. */
 static void sync_dirs(struct chunks *chunks, struct chunk_put *const *puts,
 		      const struct aside *asides, uint32_t count)
 {
@@ -565,9 +584,12 @@ static void sync_dirs(struct chunks *chunks, struct chunk_put *const *puts,
 			result = chunk_names_sync(&chunks->names, puts[i]->id);
 		synced = chunk_dir_number(puts[i]->id);
 		puts[i]->err = result;
-		if (result != RFS_ERR_OK && asides[i].fd >= 0 &&
-		    !puts[i]->replaces)
+		if (result == RFS_ERR_OK || asides[i].fd < 0)
+			continue;
+		if (asides[i].is_new)
 			chunks_delete(chunks, puts[i]->id);
+		else
+			chunks->has_doubtful_name = true;
 	}
 }
 
@@ -889,7 +911,8 @@ static uint64_t name_slots(struct chunks *chunks, struct chunk_bundle *bundle)
 	return named;
 }
 
-/* All slots have one directory. Its failure is treated as in sync_dirs(). */
+/* All slots have one directory. Its failure is treated as in sync_dirs(). A put
+ * may have replaced a name during that sync, and then keeps it. */
 void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 {
 	uint64_t named = 0;
@@ -922,7 +945,8 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 
 		if (staged->id != 0 && is_durable)
 			chunks->recent_puts[staged->id % RECENT_MAX] = staged->tag;
-		else if (staged->id != 0)
+		else if (staged->id != 0 &&
+			 is_name_of(chunks, staged->id, bundle->aside.fd))
 			(void)remove_name(chunks, staged->id);
 	}
 	close_bundle(chunks, bundle);

@@ -68,7 +68,8 @@ struct chunk_put {
 
 /* Writes these chunks, and makes them durable together. A chunk that is here
  * already with equal content gets OK. A damaged chunk is replaced, unless its
- * stored header has another hash than the new data. */
+ * stored header has another hash than the new data. A put that fails removes no
+ * chunk that was here before. */
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 

@@ -3,6 +3,8 @@
 CHUNKS = 'storaged/disk/chunks.c'
 
 BY_TEST = {
+    'd2-resent-chunk-is-deleted': (CHUNKS, 'if (asides[i].is_new)', 'if (true)'),
+    'd2-failed-rename-counts': (CHUNKS, 'chunks->has_doubtful_name = true;', '(void)0;'),
     'd19-data-is-not-synced': (CHUNKS, 'fdatasync(bundle->aside.fd) == 0', 'true'),
     'd19-names-are-not-synced': (CHUNKS, '&& chunk_names_sync(&chunks->names, named) == RFS_ERR_OK', ''),
     'd19-last-length-is-lost': (CHUNKS, 'ftruncate(bundle->aside.fd, bytes) == 0', 'bytes > 0'),

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "storaged/disk/chunk_names.h"
 #include "storaged/disk/rawcopy.h"
 #include "tests/unit/storaged/scratch.h"
 #include "tests/unit/storaged/shadowcalls.h"
@@ -326,6 +327,104 @@ static void no_chunk_counts_after_an_early_sync_has_failed(void **state)
 	close_chunks();
 }
 
+static enum rfs_err put_alone(bool replaces)
+{
+	memset(data[0], 1, BYTES);
+	staged[0] = (struct chunk_put){.id = FIRST,
+				       .data = data[0],
+				       .bytes = BYTES,
+				       .replaces = replaces};
+	chunks_put(chunks, &(struct chunk_put *){&staged[0]}, 1);
+	return staged[0].err;
+}
+
+/* A put or a seal first syncs its file, and then its directory. */
+static void fail_second_sync(void)
+{
+	shadowdisk_fail_sync(1, EIO);
+}
+
+static void damage_first_chunk(void)
+{
+	struct bundle_slot slot;
+	char path[CHUNK_PATH_BYTES];
+
+	close(chunks_open_raw(chunks, FIRST, &slot));
+	chunk_file_path(FIRST, path);
+	const int fd = openat(chunks_dir_fd(chunks), path, O_WRONLY);
+
+	assert_int_equal(
+		pwrite(fd, "x", 1, (off_t)slot.offset + CHUNKFILE_HEAD_BYTES),
+		1);
+	assert_int_equal(fsync(fd), 0);
+	close(fd);
+}
+
+static ino_t inode_of_first_chunk(void)
+{
+	char path[CHUNK_PATH_BYTES];
+	struct stat st;
+
+	chunk_file_path(FIRST, path);
+	assert_int_equal(fstatat(chunks_dir_fd(chunks), path, &st, 0), 0);
+	return st.st_ino;
+}
+
+static void a_chunk_that_is_sent_again_outlasts_a_failed_sync(void **state)
+{
+	(void)state;
+	for (unsigned int seed = 0; seed < 8; seed++) {
+		open_chunks(seed);
+		if (seed % 2)
+			chunks_seal(chunks, stage(FIRST, 2));
+		assert_int_equal(put_alone(false), RFS_ERR_OK);
+		damage_first_chunk();
+		fail_second_sync();
+		assert_int_equal(put_alone(false), RFS_ERR_IO);
+		assert_false(counts(0));
+		assert_int_equal(read_from(chunks, 0), RFS_ERR_OK);
+
+		/* The disk may still have the name of the damaged file. */
+		const ino_t unsynced = inode_of_first_chunk();
+
+		assert_int_equal(put_alone(false), RFS_ERR_OK);
+		assert_int_not_equal(inode_of_first_chunk(), unsynced);
+		staged[1] = staged[0];
+		memcpy(data[1], data[0], BYTES);
+		check_power_cut();
+		close_chunks();
+	}
+}
+
+static void a_new_name_is_taken_back_after_a_failed_sync(void **state)
+{
+	(void)state;
+	for (int replaces = 0; replaces < 2; replaces++) {
+		open_chunks(0);
+		fail_second_sync();
+		assert_int_equal(put_alone(replaces), RFS_ERR_IO);
+		assert_false(chunks_has(chunks, FIRST));
+		close_chunks();
+	}
+}
+
+static void fetch_first_chunk(void)
+{
+	assert_int_equal(put_alone(true), RFS_ERR_OK);
+}
+
+static void a_failed_seal_leaves_a_fetched_chunk_alone(void **state)
+{
+	(void)state;
+	open_chunks(0);
+	fail_second_sync();
+	shadowdisk_at_sync(1, fetch_first_chunk);
+	chunks_seal(chunks, stage(FIRST, 2));
+	assert_false(chunks_has(chunks, FIRST + 1));
+	assert_int_equal(read_from(chunks, 0), RFS_ERR_OK);
+	close_chunks();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -338,6 +437,10 @@ int main(void)
 		cmocka_unit_test(the_scrub_gets_the_image_of_one_slot),
 		cmocka_unit_test(
 			no_chunk_counts_after_an_early_sync_has_failed),
+		cmocka_unit_test(
+			a_chunk_that_is_sent_again_outlasts_a_failed_sync),
+		cmocka_unit_test(a_new_name_is_taken_back_after_a_failed_sync),
+		cmocka_unit_test(a_failed_seal_leaves_a_fetched_chunk_alone),
 		cmocka_unit_test(only_the_last_chunk_of_a_wide_bundle_is_short),
 		cmocka_unit_test(
 			a_stream_and_its_end_are_durable_after_two_syncs),
