@@ -23,8 +23,9 @@
 struct restart {
 	pid_t thread;		     /* 0: the slot is free */
 	uint64_t dirs[RESTART_DIRS]; /* 0: none */
-	int64_t walk_raw_ns;	     /* its GETATTR comes before this time */
-	uint64_t getattr_id;	     /* of that request, once it has come */
+	uint64_t parent;     /* of a directory whose attributes change */
+	int64_t walk_raw_ns; /* its GETATTR comes before this time */
+	uint64_t getattr_id; /* of that request, once it has come */
 };
 
 static struct {
@@ -95,6 +96,26 @@ static bool claim(const struct request_info *request, struct restart *copy)
 	return waits;
 }
 
+bool holder_waits_need_getattr(uint64_t dir)
+{
+	bool is_needed = false;
+
+	if (restarts.count == 0)
+		return false;
+	const int64_t now_ns = clock_raw_ns();
+
+	pthread_mutex_lock(&restarts.lock);
+	for (size_t i = 0; i < RESTARTS_MAX && !is_needed; i++) {
+		const struct restart *restart = &restarts.list[i];
+
+		is_needed = restart->thread != 0 && restart->getattr_id == 0 &&
+			    now_ns < restart->walk_raw_ns &&
+			    (restart->dirs[0] == dir || restart->parent == dir);
+	}
+	pthread_mutex_unlock(&restarts.lock);
+	return is_needed;
+}
+
 /* --- restarting --- */
 
 /* Returns the inode with this name if it is a directory, else 0. */
@@ -135,7 +156,7 @@ static bool prepare_names(fuse_req_t req, const struct command *command,
 /* The kernel's lock of a file stops no reader. The path of a directory passes
  * its parent, so the kernel must ask for the parent's attributes. */
 static bool prepare_attributes(fuse_req_t req, const struct command *command,
-			       pid_t thread)
+			       struct restart *restart)
 {
 	struct mount *mount = mount_of(req);
 	struct inodes_entry *entry =
@@ -143,14 +164,9 @@ static bool prepare_attributes(fuse_req_t req, const struct command *command,
 
 	if (entry == NULL)
 		return false;
-	const uint64_t parent = entry->parent;
-
+	restart->parent = entry->parent;
 	inodes_unlock(&mount->inodes, entry);
-	if (!caller_sets_by_path(thread))
-		return false;
-	if (parent != 0)
-		(void)fuse_compat_drop_attributes(mount->session, parent, NULL);
-	return true;
+	return caller_sets_by_path(restart->thread);
 }
 
 bool holder_waits_restart(fuse_req_t req, const struct command *command,
@@ -168,13 +184,19 @@ bool holder_waits_restart(fuse_req_t req, const struct command *command,
 	struct restart restart = {.thread = thread, .dirs = {command->ino}};
 
 	if (changes_names ? !prepare_names(req, command, &restart)
-			  : !prepare_attributes(req, command, thread))
+			  : !prepare_attributes(req, command, &restart))
 		return false;
 	restart.walk_raw_ns = clock_raw_ns() + WALK_NS;
 	if (!remember(&restart))
 		return false;
-	(void)fuse_compat_drop_attributes(mount_of(req)->session, command->ino,
-					  NULL);
+	/* The kernel ignores the attributes in replies to earlier requests, and
+	 * later replies find the record. */
+	struct fuse_session *session = mount_of(req)->session;
+
+	if (restart.parent != 0)
+		(void)fuse_compat_drop_attributes(session, restart.parent,
+						  NULL);
+	(void)fuse_compat_drop_attributes(session, command->ino, NULL);
 	fuse_reply_err(req, ESTALE);
 	return true;
 }

@@ -31,4 +31,9 @@ bool holder_waits_restart(fuse_req_t req, const struct command *command,
  * request aside, or has answered it. */
 bool holder_waits_stop_walk(fuse_req_t req);
 
+/* Returns true if a restarted call has yet to send its GETATTR, and its path
+ * passes this directory. No reply may then let the kernel cache the directory's
+ * attributes, or the call would go on and wait under the kernel's lock. */
+bool holder_waits_need_getattr(uint64_t dir);
+
 #endif

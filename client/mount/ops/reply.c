@@ -6,6 +6,7 @@
 
 #include "client/mount/base/old_opens.h"
 #include "client/mount/base/subdir.h"
+#include "client/mount/ops/holder_waits.h"
 #include "common/pastino.h"
 
 /* The C library reads a directory in parts of st_blksize, and Linux 7.3
@@ -47,6 +48,9 @@ static enum page_cache_state tell(struct mount *mount, struct raftfs *fs,
 		*timeout_s = 0;
 	if (*timeout_s > 0 && S_ISREG(attr->mode) &&
 	    stops_has_loss(&mount->files.stops, attr->ino))
+		*timeout_s = 0;
+	if (*timeout_s > 0 && S_ISDIR(attr->mode) &&
+	    holder_waits_need_getattr(attr->ino))
 		*timeout_s = 0;
 	return state;
 }

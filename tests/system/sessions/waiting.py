@@ -7,6 +7,7 @@ import subprocess
 import sys
 import threading
 import time
+import traceback
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1] / 'lib'))
@@ -41,7 +42,10 @@ class Job(threading.Thread):
 
     def result(self):
         self.join(PATIENCE_S)
-        return TimeoutError() if self.is_alive() else self.value
+        if not self.is_alive():
+            return self.value
+        traceback.print_stack(sys._current_frames().get(self.ident))
+        return TimeoutError()
 
     def succeeds(self):
         return not isinstance(self.result(), OSError)
@@ -69,16 +73,10 @@ def write(path, data, flags=0):
         os.close(fd)
 
 
-def write_and_sync(path):
+def open_written(path):
     fd = os.open(path, os.O_WRONLY)
     os.write(fd, b'new')
-    return errno_of('fsync', fd), fd
-
-
-def write_and_chmod(path):
-    fd = os.open(path, os.O_WRONLY)
-    os.write(fd, b'new')
-    return errno_of('fchmod', fd, 0o600), fd
+    return fd
 
 
 def raftfs(*words):
@@ -111,6 +109,14 @@ def has_arrived(name):
             all((HELD / f'{name}-{number}').read_bytes() == b'new' for number in range(CROWD)))
 
 
+def start_deep_change(name):
+    """With a lease, the lookup of the parent could renew its cached attributes, so that no GETATTR follows."""
+    for _ in range(10):
+        (WORK / name / 'above').stat()
+        time.sleep(0.1)
+    return Job(errno_of, 'chmod', WORK / name / f'above/{name}-deep', 0o750)
+
+
 def use_the_rest(name):
     d = WORK / name / 'd'
     (WORK / name / 'free' / name).write_bytes(b'x')
@@ -120,10 +126,11 @@ def use_the_rest(name):
             (d / 'synced').read_bytes() == b'old')
 
 
-def send_signals(name):
+def send_signals(name, to_sync, to_chmod):
+    """Each job is a single system call, because an earlier call would use up the job's signal."""
     d = WORK / name / 'd'
     jobs = [Job(errno_of, 'mkdir', d / 'never', 0o755), Job(errno_of, 'truncate', d / 'synced', ctypes.c_long(0)),
-            Job(write_and_sync, d / f'{name}-sync'), Job(write_and_chmod, d / f'{name}-mode')]
+            Job(errno_of, 'fsync', to_sync), Job(errno_of, 'fchmod', to_chmod, 0o600)]
     killed = subprocess.Popen(['touch', d / 'never2'])
     time.sleep(3)
     for job in jobs[::2]:
@@ -133,9 +140,8 @@ def send_signals(name):
     check(f'{name}: harmless signals end no wait', killed.poll() is None and all(job.is_alive() for job in jobs))
     killed.send_signal(signal.SIGCONT)
     killed.send_signal(signal.SIGUSR2)
-    results = [job.interrupt() for job in jobs]
     check(f'{name}: SIGHUP for a handler ends the wait of mkdir, truncate, fsync and fchmod',
-          results[:2] + [result[0] for result in results[2:]] == [errno.EINTR] * 4)
+          [job.interrupt() for job in jobs] == [errno.EINTR] * 4)
     check(f'{name}: a killed program ends', Job(killed.wait).result() == -signal.SIGUSR2)
 
 
@@ -154,14 +160,16 @@ def main():
     (HELD / 'unmounted').write_bytes(b'old')
     for name in MOUNTS:
         (WORK / f'holder/{name}-dir').mkdir()
+        (WORK / f'holder/above/{name}-deep').mkdir(parents=True)
         for file in 'old', 'log', 'large', 'sync', 'mode', *range(CROWD):
             (HELD / f'{name}-{file}').write_bytes(b'old')
     os.listdir(WORK / 'near/free')  # ends the first delegation
-    burst(HELD, *(WORK / f'holder/{name}-dir' for name in MOUNTS))
+    burst(HELD, *(WORK / 'holder' / path for name in MOUNTS for path in (f'{name}-dir', f'above/{name}-deep')))
     (HELD / 'unsent').write_bytes(b'unsent')
     os.kill(HOLDER_PID, signal.SIGSTOP)
     check('a reader goes on without the holder', raftfs('-t', '60s', 'cat', '/d/synced').stdout == 'old')
 
+    written = {name: [open_written(WORK / name / f'd/{name}-{file}') for file in ('sync', 'mode')] for name in MOUNTS}
     waiters = {name: start_waiters(name) for name in MOUNTS}
     bystanders = {name: start_bystanders(name) for name in MOUNTS}
     for job in bystanders['near'][::2] + bystanders['far'][1::2]:
@@ -171,11 +179,16 @@ def main():
     refused = raftfs('-t', f'{TIMEOUT_S + 1}s', 'mkdir', '/d/never')
     check('the command keeps its time limit, and names the cause',
           refused.returncode != 0 and 'raftfs locks' in refused.stderr)
-    for job in [Job(send_signals, name) for name in MOUNTS]:
+    for job in [Job(send_signals, name, *written[name]) for name in MOUNTS]:
         job.result()
     for name in MOUNTS:
         check(f'{name}: readers of the directory, and changes elsewhere go on',
               Job(use_the_rest, name).result() is True)
+        bystanders[name].append(start_deep_change(name))
+    time.sleep(3)  # a change has the kernel's lock for its first 2 s
+    for name in MOUNTS:
+        check(f'{name}: so do readers of a deeper directory',
+              Job(os.listdir, WORK / name / f'above/{name}-deep').result() == [])
     unmount.result()
     upgrade = subprocess.run([MOUNT, '--upgrade', WORK / 'near'], capture_output=True, text=True)
     check('an upgrade is refused while written data waits', 'raftfs locks' in upgrade.stderr)
