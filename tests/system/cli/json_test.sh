@@ -49,7 +49,9 @@ silent mkdir "$odd" && json ls / && has '.[].name_hex == "ff"' && json stat "$od
 	silent mv "$odd" $'/\xfe' && json watch --since 1 --no-wait / && has ".path_hex == $hex and .to_hex == \"2ffe\""
 ok "names that are not UTF-8" $?
 
-json snapshot create s && json snapshot list && silent rm /d/f && json undelete --dry-run /d/f &&
+# With a window, history would name the end of a step that falls between two commands.
+json snapshot window off && json snapshot create s && json snapshot list &&
+	silent rm /d/f && json undelete --dry-run /d/f &&
 	json undelete /d/f && has '.files == 1' && silent rm /d/f &&
 	json history /d && has '.deleted[0] | .path == "/d/f" and .at == "s"' &&
 	json snapshot restore s /d && has '.restored > 0 and .undo' &&
