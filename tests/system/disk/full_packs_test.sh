@@ -31,14 +31,16 @@ ok "n3's packs are as an earlier release leaves them" $?
 head -c 200M /dev/zero >"$data/other/blocks" 2>/dev/null
 touch "$data"/other/{1..400} 2>/dev/null
 start 3
-echo late >"$W/src/late"
+echo 'the late file' >"$W/src/late"
 wait_until 20 rfs 1 put "$W/src/late" /tree/late &&
 	wait_until 20 grep -q 'takes no more small data' "$W/n3/log"
 ok "it starts without room, and cannot keep new data" $?
 
 gone=("$W"/src/*[02468])
 rm "${gone[@]}"
-has_shrunk() { [ "$(du -ck "$packs"/*.pack | awk 'END { print $1 }')" -lt 450 ]; }
+# Of 792 KiB, 396 stay in use. A compaction may begin before the last removal. The rest of the dead data then stays,
+# because the last pack is compacted only for 256 KiB (LAST_DEAD_BYTES).
+has_shrunk() { [ "$(du -ck "$packs"/*.pack | awk 'END { print $1 }')" -le $((396 + 256)) ]; }
 rfs 1 rm "${gone[@]/#"$W"\/src//tree}" && wait_until 30 has_shrunk
 ok "removed files give their space back" $?
 
@@ -46,7 +48,10 @@ rm -r "$data/other"
 wait_until 40 all_say ^healthy
 ok "with room it becomes whole" $?
 crash 3
+grep -qa 'the late file' "$packs"/*.pack
+ok "it was healthy only once it had the new data" $?
 start 3
-wait_until 40 all_say ^healthy && rfs 3 get -r /tree "$W/got" >/dev/null &&
-	diff -r "$W/src" "$W/got" && [ "$(number 3 chunks_fetched)" -eq 0 ]
+wait_until 40 all_say ^healthy && rfs 3 get -r /tree "$W/got" >/dev/null && diff -r "$W/src" "$W/got"
+ok "after a crash it serves all files" $?
+[ "$(number 3 chunks_fetched)" -eq 0 ]
 ok "it has the other files on its own disk" $?
