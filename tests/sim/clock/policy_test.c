@@ -31,7 +31,7 @@
 	((const int64_t[]){__VA_ARGS__})[draw(                                 \
 		sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t))]
 
-static uint64_t seed_count = 80, first_seed = 1;
+static uint64_t seed_count = 120, first_seed = 1;
 static bool lists_failures; /* or else the first one ends the run */
 
 static struct site site;
@@ -210,6 +210,10 @@ static void boot_at_any_date(uint32_t i)
 	const int64_t span_ns = ONE_OF(S, 100 * S, 14 * DAY);
 
 	site_boot(&site.hosts[i], draw(span_ns) - span_ns / 2);
+	/* Only a step_limit of 0 forbids the step to the saved date. */
+	if (site.hosts[i].policy.step_limit != 0 &&
+	    site.hosts[i].step_count > 0)
+		site.hosts[i].step_count--;
 	so_far.has_jumped &= i != SITE_CLIENT;
 }
 
@@ -223,7 +227,12 @@ static void boot_most(void)
 }
 
 /* A host that may step has the time, if the first node gives it any. To the
- * client, that node is a source like any other, whose jumps it may refuse. */
+ * client, that node is a source like any other, whose jumps it may refuse.
+ *
+ * A node that refuses UTC by max_change has no time to give. With serve_local
+ * it serves its own clock (NTP_REFID_LOCAL), which timesyncd takes from no
+ * server.
+ */
 static void expect_time(const struct site_host *host)
 {
 	const int64_t time_ns =
@@ -235,14 +244,16 @@ static void expect_time(const struct site_host *host)
 	     (so_far.has_jumped || served.leap == NTP_LEAP_UNKNOWN ||
 	      served.refid == NTP_REFID_LOCAL)))
 		return;
-	/* The only clock that has a date does not yield to one that has none.
+	if (host->daemon->shown.aim.kind !=
+	    (site.has_server ? AIM_UTC : AIM_CLUSTER))
+		oracle_fail(&oracle, "%s lacks its time", site_name(host));
+	/* Of two clocks, one may be behind its saved date, and so have no vote.
+	 * The other is no majority of three, so the cluster's date cannot move
+	 * to it. That host keeps its clock, which is the only one with a date.
 	 */
 	if (site.node_count == 3 && site.hosts[2].daemon == NULL &&
 	    host->daemon->shown.standing.grade == STANDING_DATELESS)
 		return;
-	if (host->daemon->shown.aim.kind !=
-	    (site.has_server ? AIM_UTC : AIM_CLUSTER))
-		oracle_fail(&oracle, "%s lacks its time", site_name(host));
 	if (host->policy.step_limit != 0 &&
 	    llabs(host->wall_ns - time_ns) >= 2 * S)
 		oracle_fail(&oracle, "%s is %+.3f s off", site_name(host),
@@ -429,7 +440,7 @@ static void set_clock(uint32_t i, int64_t off_ns)
 /* `good_count` nodes have the right date. Some hosts are minutes late. */
 static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 {
-	const int64_t slow_ns = ONE_OF(S, 10 * S, 10 * S, 60 * S);
+	const int64_t slow_ns = ONE_OF(S, 10 * S, 10 * S, 200 * S);
 	const int64_t last_ns = ONE_OF(0, 0, 0, 0, 240 * S, 240 * S, 900 * S);
 	const bool was_ahead = so_far.may_be_ahead;
 	uint32_t order[SITE_HOSTS], good = 0;
@@ -442,6 +453,7 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 
 	oracle.is_guessing =
 		so_far.boot_count == 0 && good_count < majority() && !has_utc();
+	/* No host waits longer than PATIENCE_NS for the last right clock. */
 	oracle.most_are_right =
 		good_count >= majority() && !was_ahead && last_ns < PATIENCE_NS;
 	for (uint32_t i = 0; i < count; i++) {
@@ -457,8 +469,9 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	const uint32_t enough =
 		has_past && other_ns == no_battery_ns ? 1 : majority();
 
-	/* Two of the first three may date the log. After the patience, it is
-	 * the past. */
+	/* Three of five nodes run the log, so two wrong clocks may date it
+	 * ahead. After PATIENCE_NS that date is the past, which a majority of
+	 * right clocks that completes only then does not undo. */
 	const bool comes_too_late = !site.is_mesh && site.node_count > 3 &&
 				    so_far.may_be_ahead &&
 				    last_ns > PATIENCE_NS;
@@ -532,8 +545,7 @@ static void switch_off(bool may_spare)
 	site_trace(&site, "%s for %" PRId64 " s",
 		   is_cut ? "no power" : "shut down", (int64_t)(for_ns / S));
 	if (may_spare && for_ns < HOUR) {
-		if (draw(2) && is_right(SITE_FOLLOWER))
-			spared = 1u << SITE_FOLLOWER;
+		spared = (uint32_t)draw(2) << SITE_FOLLOWER;
 		if (site.node_count > 1 && so_far.has_evidence &&
 		    draw(3) == 0 && is_right(node))
 			spared |= 1u << node;
