@@ -8,8 +8,8 @@
 #define WANT_AGAIN_NS (2 * NS_PER_SEC)
 #define SLACK_ENTRIES 65536 /* come while a checkpoint is made */
 
-/* The default log of releases up to 0.10.0. A leader may have inherited that
- * much, and can commit none of it before a follower has all. */
+/* A log that a release up to 0.10.0 has stored may be this long. Its leader
+ * can commit none of it before a follower has all. */
 #define CAPACITY_ENTRIES 865536
 #define CAPACITY_BYTES	 (192 * MIB)
 

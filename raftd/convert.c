@@ -111,7 +111,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 	case RAFT_MSG_VOTE:
 		to->pre = m->vote.pre;
 		to->transfer = m->vote.transfer;
-		to->promises = m->vote.promises;
+		to->promises = true;
 		to->last_index = m->vote.last_index;
 		to->last_term = m->vote.last_term;
 		break;
@@ -142,8 +142,8 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->filling = m->append_reply.filling;
 		to->budget_bytes_per_sec = m->append_reply.budget.bytes_per_sec;
 		to->budget_slows = m->append_reply.budget.slows_writers;
-		to->reads = m->append_reply.reads;
-		to->promises = m->append_reply.promises;
+		to->reads = true;
+		to->promises = true;
 		to->renewal_ns = m->append_reply.renewal_ns;
 		to->session = m->append_reply.session;
 		to->received_index = m->append_reply.received_index;
@@ -240,7 +240,6 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 	case RAFT_MSG_VOTE:
 		m->vote.pre = in->pre;
 		m->vote.transfer = in->transfer;
-		m->vote.promises = in->promises;
 		m->vote.last_index = in->last_index;
 		m->vote.last_term = in->last_term;
 		return RFS_ERR_OK;
@@ -270,8 +269,6 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->append_reply.filling = in->filling;
 		m->append_reply.budget.bytes_per_sec = in->budget_bytes_per_sec;
 		m->append_reply.budget.slows_writers = in->budget_slows;
-		m->append_reply.reads = in->reads;
-		m->append_reply.promises = in->promises;
 		m->append_reply.renewal_ns = in->renewal_ns;
 		m->append_reply.session = in->session;
 		m->append_reply.received_index = in->received_index;

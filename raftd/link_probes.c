@@ -77,8 +77,7 @@ void link_probes_hear(struct link_probes *probes, struct link_probes_path *path,
 		};
 	}
 	path->token = ping->probe_token;
-	link_map_hear(&probes->map, peer, path->token != 0 ? &row : NULL,
-		      clock_raw_ns());
+	link_map_hear(&probes->map, peer, &row, clock_raw_ns());
 }
 
 /* ---- datagrams ---- */

@@ -145,8 +145,7 @@ void peers_get_status(const struct peers *peers, uint32_t node,
 const char *peers_refused_code(const struct peers *peers, uint32_t node);
 
 /* peers_release() returns the version that the node last reported. It returns
- * "" if that is not known, or if the node's release does not report it. The
- * text is valid until the next event. */
+ * "" if that is not known. The text is valid until the next event. */
 #define PEERS_RELEASE_MAX 24
 const char *peers_release(const struct peers *peers, uint32_t node);
 

@@ -580,8 +580,7 @@ static void on_attach(void *ctx, void *message)
 			{attach->applied_term, attach->applied_ts_ns}};
 	log_info("storaged: attached, applied %ju",
 		 (uintmax_t)storage->applied_index);
-	if (attach->wants_answer)
-		send(storage, FRAME_LOCAL_ATTACH, &answer.base, -1);
+	send(storage, FRAME_LOCAL_ATTACH, &answer.base, -1);
 	if (attach->snapshot != NULL && attach->snapshot->index == 0 &&
 	    storage->events->no_snapshot != NULL)
 		storage->events->no_snapshot(storage->ctx);

@@ -29,7 +29,6 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 		reply->append_reply.round = raft->leader_round;
 		reply->append_reply.renewal_ns = raft->renewal.echo_ns;
 	}
-	reply->append_reply.promises = true;
 	fitness_tell(raft, reply);
 	reply->append_reply.idle = raft->idle.told = idle_is(raft);
 	heartbeat_tell(raft, reply);

@@ -105,7 +105,6 @@ void election_request_vote(struct raft *raft, uint32_t to)
 
 	m->term = pre ? raft->term + 1 : raft->term;
 	m->vote.pre = pre;
-	m->vote.promises = true;
 	m->vote.transfer = !pre && raft->transferred;
 	m->vote.last_index = log_last_index(&raft->log);
 	m->vote.last_term = log_last_term(&raft->log);

@@ -23,8 +23,8 @@ static int64_t own_bound_ns(const struct raft *raft)
 			 2);
 }
 
-/* Returns the longest heartbeat interval that followers of every release
- * accept. */
+/* Returns the longest heartbeat interval that a follower accepts if it has not
+ * told its patience. */
 static int64_t usual_ns(const struct raft *raft)
 {
 	return raft->config.election_timeout_min_ns / 2;

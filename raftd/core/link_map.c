@@ -186,9 +186,8 @@ void link_map_hear(struct link_map *map, uint32_t peer,
 
 	if (at == MEMBERS_NONE)
 		return;
-	map->nodes[at].echoes = row != NULL;
-	take_row(map, &map->nodes[at], row ? row : &(struct link_row){0},
-		 raw_ns);
+	map->nodes[at].echoes = true;
+	take_row(map, &map->nodes[at], row, raw_ns);
 }
 
 /* ---- rounds of probes ---- */

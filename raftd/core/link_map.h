@@ -28,7 +28,7 @@ struct link_map {
 	uint32_t condition; /* RAFT_UNFIT_LINK, RAFT_LINKS_GOOD or 0 */
 	struct members members;
 	struct link_map_node {
-		bool echoes; /* the node's release answers probes */
+		bool echoes; /* it has sent readings, so it answers probes */
 		struct link_gauge gauge;
 		/* The commit index when the last round of probes to this node
 		 * began. */
@@ -75,8 +75,7 @@ struct link_gauge *link_map_gauge(struct link_map *map, uint32_t peer);
  * a second. */
 void link_map_own_row(const struct link_map *map, struct link_row *row);
 
-/* Records the readings that a peer has sent. `row` is NULL if the peer's
- * release has no probes. */
+/* Records the readings that a peer has sent. */
 void link_map_hear(struct link_map *map, uint32_t peer,
 		   const struct link_row *row, int64_t raw_ns);
 

@@ -51,8 +51,7 @@ struct present {
 
 /* A peer's last question for the cluster time to this leader or candidate. */
 struct present_asker {
-	/* The number of the question; 0 if the peer runs an earlier release,
-	 * which asks no questions. */
+	/* The number of the question; 0 before the first one. */
 	uint64_t question;
 	int64_t heard_raw_ns;
 	/* The last term in which the peer reported that it has a lower and an

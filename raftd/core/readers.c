@@ -126,8 +126,6 @@ bool readers_is_attentive(const struct raft *raft)
 
 void readers_tell(struct raft *raft, struct raft_message *reply)
 {
-	/* leaders of releases up to 0.16.0 need this flag */
-	reply->append_reply.reads = true;
 	reply->append_reply.session = raft->reader.session;
 	reply->append_reply.received_index = raft->verified_index;
 	raft->reader.told_index = raft->verified_index;

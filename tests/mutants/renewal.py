@@ -1,4 +1,4 @@
-"""Rules G7 to G10: leases that are renewed by promises."""
+"""Rules G7 to G9: leases that are renewed by promises."""
 
 RENEWAL = 'raftd/core/renewal.c'
 RAFT = 'raftd/core/raft.c'
@@ -9,7 +9,6 @@ MUTANTS = {
     'g7-rate': (RENEWAL, 'oscillator_least_ns(', '('),
     'g7-setting': (RENEWAL, 'raft->commit_index >= raft->window.lease.index &&', ''),
     'g7-given-up': (RENEWAL, '&& raft->commit_index > raft->relinquished_index', ''),
-    'g7-earlier-voter': (RENEWAL, '= !reply->append_reply.promises', '= false'),
     'g7-next-term': ('raftd/core/election.c', 'renewal_start_leading(raft);', ''),
     'g8-no-wait': ('raftd/core/setting.c', 'entry_ns > promise_ns ? entry_ns : promise_ns', 'entry_ns'),
     'g8-follower': (RENEWAL, f'{NOTE} return true;', 'return true;'),
@@ -19,10 +18,6 @@ MUTANTS = {
                 'over_from(raft, last, log_stamp_at(&raft->log, last), lease->duration_ns) > now_ns'),
     'g9-start': (RAFT, 'renewal_assume_promise(raft); raft->idle', 'raft->idle'),
     'g9-disrupted': (RAFT, 'renewal_assume_promise(raft); if', 'if'),
-    'g10': (RENEWAL, 'vote->vote.promises ||', 'true ||'),
-    'g10-no-setting': (RENEWAL, 'progress->match_index < raft->window.lease.index', 'false'),
-    'g10-past': (RENEWAL, 'MIN(lease->past_ns, RENEWAL_DURATION_MAX_NS)', '0'),
-    'g10-damaged': (RENEWAL, 'repair_is_active(raft)', 'false'),
 }
 
 ASKED: dict[str, object] = dict.fromkeys(MUTANTS, 'raftd/story_test')

@@ -55,7 +55,6 @@ struct node;
 	X(LIMBO_READS, "reads past a limbo that cannot change them (G4)", true) \
 	X(LIMBO_PASSES, "reads by a quorum past limbo (G5)", true)             \
 	X(RENEWALS, "leases renewed by promises (G7)", true)                   \
-	X(EARLIER_RELEASES, "starts of a raftd without promises", true)        \
 	X(EXTENSIONS, "leases renewed by an entry (G6)", true)                 \
 	X(RELINQUISHED, "leases given up by an entry (I10)", true)             \
 	X(I7_STEP_DOWNS, "leaders whose own clock broke (I7)", true)           \

@@ -239,12 +239,6 @@ struct node {
 	int64_t suspended_until_ns;
 	/* The value of raft.lease in the node's configuration file. */
 	int64_t lease_file_ns;
-	/* True if its raftd acts like a release without lease renewals
-	 * (earlier.h). */
-	bool is_earlier;
-	/* The node's previous raftd may have helped to renew a leader's lease.
-	 * This is the true time at which that lease ends. */
-	int64_t promised_until_ns;
 	bool clockless;		    /* its timesyncd never starts */
 	struct disk disk;
 	/* What raftd knows about the cluster's first start. It counts as stored

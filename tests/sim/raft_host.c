@@ -12,7 +12,6 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/daemon/images.h"
 #include "tests/sim/daemon/raftd_side.h"
-#include "tests/sim/earlier.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/founders.h"
 #include "tests/sim/narrate.h"
@@ -118,20 +117,8 @@ static void schedule(struct world *world, struct node *node)
 				 .a = ++host->tick_number});
 }
 
-/* In some seeds, each start may change the release, as far as G11 allows. */
-static void choose_release(struct world *world, struct node *node)
-{
-	node->is_earlier =
-		world->options.seed % 5 == 3 &&
-		(node->is_earlier || world->now_ns >= node->promised_until_ns) &&
-		world_chance(world, 0.25);
-	if (node->is_earlier)
-		world_cover(world, COVER_EARLIER_RELEASES);
-}
-
 void raft_host_start(struct world *world, struct node *node)
 {
-	choose_release(world, node);
 	rot_open(world, node);
 	pages_start_raftd(node);
 
@@ -190,10 +177,6 @@ void raft_host_stop(struct world *world, struct node *node)
 	struct raft_host *host = &node->host;
 
 	record(world, node->id, "stop");
-	if (host->raft)
-		node->promised_until_ns =
-			clocks_true_at(&node->clock, world->now_ns,
-				       raft_promised_until_ns(host->raft));
 	raft_free(host->raft);
 	host->raft = NULL;
 	host->view.role = RAFT_FOLLOWER;
@@ -494,11 +477,7 @@ static void carry_out(struct world *world, struct node *node)
 	/* L3: before anybody hears what this node has received. */
 	publish(world, node);
 	for (uint32_t i = 0; i < effects->send_count; i++) {
-		struct raft_message message = effects->send[i];
-
-		if (node->is_earlier)
-			earlier_send(&message);
-		send_one(world, node, &message);
+		send_one(world, node, &effects->send[i]);
 		faults_after_send(world, node, &effects->send[i]);
 		if (node->procs[PROC_RAFTD].incarnation != life)
 			return;
@@ -640,8 +619,6 @@ void raft_host_message(struct world *world, struct event *event)
 			entries[i] = facts_entry(flight->facts[i]);
 		flight->message.append.entries = entries;
 	}
-	if (node->is_earlier)
-		earlier_receive(&flight->message);
 	narrate_message(world, "recv", node->id, &flight->message);
 	receive.message = &flight->message;
 	timeline_receive(world, node, &flight->message);

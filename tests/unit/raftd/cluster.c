@@ -8,7 +8,6 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "common/units.h"
-#include "tests/sim/earlier.h"
 
 #define MESSAGE_DELAY_NS  NS_PER_MS
 #define DISK_DELAY_NS     (100 * NS_PER_US)
@@ -42,7 +41,6 @@ struct node {
 	struct raft_config config;
 	uint64_t life; /* counts restarts and truncations */
 	bool usable;
-	bool earlier;
 	int64_t blur_ns;
 	int64_t entry_ns;     /* see cluster_thin() */
 	int64_t link_free_ns; /* all entries for it have arrived by then */
@@ -365,15 +363,6 @@ static void node_send(struct node *node, const struct raft_message *message)
 				 queue_behind_entries(cluster, message),
 			 COMING_MESSAGE, message->to);
 	one->message = *message;
-	if (node->earlier)
-		earlier_send(&one->message);
-	if (cluster->nodes[message->to - 1].earlier)
-		earlier_receive(&one->message);
-	if (message->type == RAFT_MSG_APPEND &&
-	    (node->earlier || cluster->nodes[message->to - 1].earlier))
-		one->message.append.interval_ns = 0;
-	if (message->type == RAFT_MSG_APPEND_REPLY && node->earlier)
-		one->message.append_reply.patience_ns = 0;
 	if (message->type == RAFT_MSG_SNAPSHOT) {
 		struct coming *body = coming_add(cluster, SNAPSHOT_DELAY_NS,
 						 COMING_INSTALLED, message->to);
@@ -873,11 +862,6 @@ void cluster_thin(struct cluster *cluster, uint32_t node, int64_t entry_ns)
 void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns)
 {
 	node_at(cluster, node)->blur_ns = more_ns;
-}
-
-void cluster_earlier(struct cluster *cluster, uint32_t node)
-{
-	node_at(cluster, node)->earlier = true;
 }
 
 void cluster_disk(struct cluster *cluster, uint32_t node, int64_t sync_ns)

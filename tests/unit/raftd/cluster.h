@@ -85,10 +85,6 @@ void cluster_blur(struct cluster *cluster, uint32_t node, int64_t more_ns);
 /* Makes the link to the node slow: from now on, each log entry for it occupies
  * the link for entry_ns. The link begins idle. */
 void cluster_thin(struct cluster *cluster, uint32_t node, int64_t entry_ns);
-/* Makes the node act like an earlier release, which neither sends nor reads the
- * message fields for adaptive heartbeats (heartbeat.h) and lease renewals
- * (renewal.h). */
-void cluster_earlier(struct cluster *cluster, uint32_t node);
 /* From now on, the node's disk needs sync_ns to make an entry durable. */
 void cluster_disk(struct cluster *cluster, uint32_t node, int64_t sync_ns);
 /* Makes the node's reading of the cluster's time wrong by wrong_ns, without

@@ -39,7 +39,6 @@ static void a_vote_survives(void **state)
 		.term = 1ull << 60,
 		.vote = { .pre = true,
 			  .transfer = true,
-			  .promises = true,
 			  .last_index = 77,
 			  .last_term = 9 },
 	};
@@ -49,6 +48,8 @@ static void a_vote_survives(void **state)
 	(void)state;
 	assert_int_equal(round_trip(&m, &parsed, &got), RFS_ERR_OK);
 	assert_memory_equal(&got, &m, sizeof(m));
+	/* Without it, the previous release delays its vote. */
+	assert_true(parsed->promises);
 	distributed_fs__raft_message__free_unpacked(parsed, NULL);
 }
 
@@ -106,7 +107,7 @@ static void the_other_kinds_survive(void **state)
 		  .append_reply = { .accepted = true, .match_index = 4,
 				    .hint_index = 5, .hint_term = 6,
 				    .round = 7, .lost = true,
-				    .promises = true, .renewal_ns = 19,
+				    .renewal_ns = 19,
 				    .lost_after = 3, .filling = true } },
 		{ .type = RAFT_MSG_SNAPSHOT, .from = 1, .to = 2, .term = 3,
 		  .snapshot = { .index = 4, .term = 2, .stamp = { 2, 99 } } },

@@ -52,7 +52,6 @@ static void acknowledge(struct fixture *f, uint32_t from, uint64_t session)
 			   .append_reply = {
 				   .accepted = true,
 				   .match_index = f->last,
-				   .reads = true,
 				   .condition = from == 2 ? f->condition : 0,
 				   .session = session,
 				   .received_index = f->last}});
@@ -236,11 +235,10 @@ static void a_reader_with_bad_links_delays_writers_once(void **state)
 static void a_reader_with_a_frozen_disk_gets_no_lease(void **state)
 {
 	struct fixture *f = *state;
-	struct raft_message alive = {.type = RAFT_MSG_APPEND_REPLY,
-				     .from = 2,
-				     .append_reply = {.accepted = true,
-						      .match_index = 2,
-						      .reads = true}};
+	struct raft_message alive = {
+		.type = RAFT_MSG_APPEND_REPLY,
+		.from = 2,
+		.append_reply = {.accepted = true, .match_index = 2}};
 
 	for (int i = 0; i < 3; i++) {
 		write_after(f, 600 * NS_PER_MS);
@@ -287,7 +285,6 @@ static void a_reader_that_stops_is_not_waited_for(void **state)
 			   .from = 2,
 			   .append_reply = {.accepted = true,
 					    .match_index = 2,
-					    .reads = true,
 					    .session = 7,
 					    .received_index = UINT64_MAX}});
 	propose(f);

@@ -87,7 +87,6 @@ static bool votes_for(uint64_t last_index, uint64_t last_term, bool pre)
 			      .from = 2,
 			      .term = 6,
 			      .vote = { .pre = pre,
-					.promises = true,
 					.last_index = last_index,
 					.last_term = last_term },
 		      });

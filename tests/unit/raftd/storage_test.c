@@ -168,6 +168,8 @@ static void storaged_frame(struct conn *conn, void *ctx,
 	case FRAME_LOCAL_COMMITTED:
 		take_committed(f, frame);
 		break;
+	case FRAME_LOCAL_ATTACH:
+		break;
 	default:
 		fail();
 	}

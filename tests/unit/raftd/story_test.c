@@ -11,7 +11,6 @@
  *	read node=1 | page node=1	asked of the core; what storaged sees
  *	cut node=3 | heal node=3	both ways; from=1 to=2: one way
  *	crash node=1 | restart node=1
- *	earlier node=1			it runs an earlier release from now on
  *	quiet				the lines told so far are left out
  *	rot node=1 after=3		while crashed: its disk loses the rest
  *	wipe node=1			while crashed: its disk loses everything
@@ -195,8 +194,6 @@ static void command_run(struct cluster **cluster, const char *line)
 		cluster_crash(*cluster, node);
 	else if (strcmp(verb, "restart") == 0)
 		cluster_restart(*cluster, node);
-	else if (strcmp(verb, "earlier") == 0)
-		cluster_earlier(*cluster, node);
 	else if (strcmp(verb, "rot") == 0)
 		cluster_rot(*cluster, node, number(line, "after", 0));
 	else if (strcmp(verb, "image") == 0)
