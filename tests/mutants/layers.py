@@ -6,7 +6,7 @@ FALLBACK = 'timesyncd/core/fallback.c'
 MUTANTS = {
     'layers-epoch': (LAYERS, 'if (timeline->epoch.epoch == REFERENCE_EPOCH) timeline->type = TIMESYNC_EV_TICK;',
                      'if (timeline->epoch.epoch == REFERENCE_EPOCH) (void)utc;'),
-    'layers-second-clock': (LAYERS, '*utc = *server_utc;', '(void)utc;'),
+    'layers-second-clock': (LAYERS, '? *server_utc', '? utc->reply.server_clock'),
     'layers-one-request': (LAYERS, 'schedule_sent(&peer->schedule, raw_ns);', '(void)raw_ns;'),
     'fallback-in-time': (FALLBACK, '!lasts(utc, raw_ns, LEAVE_BEFORE_NS)', '!lasts(utc, raw_ns, 0)'),
     'fallback-not-synced': (FALLBACK, 'clock->quality = TIMESYNC_HOLDOVER;', '(void)clock;'),

@@ -37,10 +37,6 @@ MUTANTS = {
     'meshdate-command-late': (DATE, '&& raw_ns < d->command_until_ns', ''),
     'meshdate-outvotes-utc': (DATE, 'if (d->has_utc) return EVIDENCE_NONE;', ''),
     'meshdate-forgets-utc': (DATE, 'learn(d, epoch, d->origin, EVIDENCE_WORD);', '(void)d;'),
-    'meshdate-old-nodes-absent': (DATE, 'r != NULL && r->is_old', 'r != NULL && r->is_old && false'),
-    'meshdate-old-carrier-resets': (DATE, '!= epoch && d->old_carrier)', '!= epoch && false)'),
-    'meshdate-old-carrier-confirms': (DATE, 'ORIGIN_UNKNOWN), EVIDENCE_NONE);',
-                                      'ORIGIN_UNKNOWN), EVIDENCE_WORD);'),
     'meshdate-no-disruption': (DATE, 'd->moves += d->origin != 0 &&', 'd->moves += false &&'),
     'meshdate-news-waits': (CARRIER, 'if (!c->date.has_news)', 'if (!c->date.has_news || raw_ns != 0)'),
 }

@@ -124,8 +124,7 @@ const struct meshdate_ballot *carrier_vote(struct carrier *c,
 					   const struct timesync_clock *clock,
 					   int64_t raw_ns)
 {
-	meshdate_look(&c->date, host, clock, rank_of_epoch(c, clock->epoch),
-		      raw_ns);
+	meshdate_look(&c->date, host, clock, raw_ns);
 	return meshdate_ballot(&c->date);
 }
 

@@ -89,18 +89,6 @@ static struct timesync_clock without_claim(const struct timesync_clock *clock)
 	};
 }
 
-static void split_clocks(const struct timesync_clock *server_utc,
-			 struct timesync_clock *timeline,
-			 struct timesync_clock *utc)
-{
-	if (server_utc != NULL)
-		*utc = *server_utc;
-	else if (timeline->epoch == REFERENCE_EPOCH)
-		*timeline = without_claim(timeline);
-	else
-		*utc = without_claim(utc);
-}
-
 /* Adapts two copies of one event: one for the core that keeps the cluster's
  * internal time (`timeline`), and one for the core that keeps UTC. A core that
  * the event does not concern gets a TICK instead, which renews its deadline. */
@@ -115,8 +103,11 @@ static void route(const struct timesync_clock *server_utc,
 		if (reference_is_id(timeline->reply.peer))
 			timeline->type = TIMESYNC_EV_TICK;
 		else
-			split_clocks(server_utc, &timeline->reply.server_clock,
-				     &utc->reply.server_clock);
+			utc->reply.server_clock =
+				server_utc != NULL
+					? *server_utc
+					: without_claim(
+						  &utc->reply.server_clock);
 		break;
 	case TIMESYNC_EV_TIMEOUT:
 		if (reference_is_id(timeline->peer))

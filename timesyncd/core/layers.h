@@ -45,8 +45,7 @@ void layers_configure(struct layers *layers,
 /* Gives one event to all instances of the clock core, and merges their effects.
  * effects->clock is the cluster's internal time (the timeline). A node's answer
  * may carry two clocks: the timeline in the event, and UTC in server_utc.
- * server_utc is NULL if the answer had only one clock. A node before 0.9.0
- * sends UTC in place of the timeline. */
+ * server_utc is NULL if the answer had only one clock. */
 void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects);

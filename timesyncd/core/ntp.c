@@ -335,8 +335,8 @@ static enum ntp_verdict kiss(const struct ntp_packet *answer)
 }
 
 /* Returns true for the answer of a server that serves only its local clock: it
- * has measured nothing, and admits an error of a second or more. Earlier
- * releases of raftfs also answer in this form when they have lost UTC. */
+ * has measured nothing, and admits an error of a second or more. timesyncd answers
+ * in this form with the option serve_local. */
 static bool is_stand_in(const struct ntp_packet *answer)
 {
 	return answer->refid == NTP_REFID_LOCAL && answer->root_delay_ns == 0 &&

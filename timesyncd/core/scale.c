@@ -291,7 +291,7 @@ static void show_shifted(struct scale *scale,
 
 /* Returns true if the guarantee says that cluster time always equals the
  * measured time, with no offset to add. That holds among standalone nodes, on a
- * follower that measures UTC, and under a leader of an earlier release. */
+ * follower that measures UTC, and before the log has any shift. */
 static bool is_plain(const struct shiftline_guarantee *guarantee)
 {
 	return guarantee->line.serial == 0 &&

@@ -9,7 +9,7 @@
 
 /* Each answer of a node has bits that describe its wall clock (its "stance").
  * LATER and EARLIER say that this clock is ahead of or behind the cluster's
- * time. Earlier releases know only LATER. */
+ * time. */
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
 #define WORTH_SHIFT 17 /* three bits: enum evidence_worth plus 1 */
@@ -60,11 +60,15 @@ static uint32_t stance_of(enum evidence_worth worth, int64_t own_ns)
 								     : side);
 }
 
+bool standing_is_told(uint32_t hears)
+{
+	return (hears >> WORTH_SHIFT & 7) != 0;
+}
+
 static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
 {
 	const uint32_t told = stance >> WORTH_SHIFT & 7;
-	struct evidence_clock clock = {told == 0 ? EVIDENCE_BOOTED
-						 : evidence_worth_of(told - 1),
+	struct evidence_clock clock = {evidence_worth_of(told - 1),
 				       {time_ns, time_ns}};
 
 	if (stance & LATER)

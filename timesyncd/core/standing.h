@@ -112,6 +112,11 @@ static inline uint32_t standing_for_nodes(const struct standing *standing)
 	return standing->stance;
 }
 
+/* Returns true if `hears`, from a node's answer, has the bits of
+ * standing_for_nodes(). Only a release that is too old to be a peer omits them.
+ */
+bool standing_is_told(uint32_t hears);
+
 /* Returns the bits that tell followers how certain the cluster's date is, for
  * server_hears; usually 0. `shown` is the clock that followers get, and
  * `served` is the clock that NTP clients get. */

@@ -331,8 +331,8 @@ static bool has_references(const struct timesync *t)
  * vote. If those have none either, all nodes vote.
  *
  * The other nodes cannot withdraw a leap second that this node's own references
- * have announced. The reason is that nodes of earlier releases always vote "no
- * leap second".
+ * have announced. The reason is that a node also votes "no leap second" if it
+ * has not heard of the leap second.
  */
 static void take_votes(struct timesync *t, const struct select_voice *voices,
 		       int64_t utc_ns)

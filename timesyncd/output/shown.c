@@ -73,7 +73,7 @@ static void weigh_date(struct shown *shown, const struct timesync *timeline)
 		.word = word_of(shown),
 		.fallback = shown->fallback.on ? shown_clock(shown) : NULL,
 		.is_old = shown->scale.waiting,
-		.meshed = shown->weighed,
+		.meshed = shown->plain,
 		.open = shown->open,
 		.abstains = shown->abstains,
 		.steers = shown->steers,

@@ -32,10 +32,6 @@ struct shown {
 	/* True among standalone nodes without Raft (a mesh). There cluster time
 	 * equals the leader's time, because no storaged supplies an offset. */
 	bool plain;
-	/* True if the nodes run without Raft (a mesh), and their leader sets
-	 * cluster time by a vote of the hosts' wall clocks. A leader of an
-	 * earlier release holds no such vote. */
-	bool weighed;
 	/* In a mesh (nodes without Raft), the hosts' wall clocks vote on
 	 * cluster time. True while absent hosts could still change the result.
 	 */

@@ -2,6 +2,7 @@
  * kernel's stamps of when ours left. */
 #include "timesyncd/peers/peers.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,9 @@
 #include "common/os/log.h"
 #include "common/ratelimit.h"
 #include "common/units.h"
+#include "common/version.h"
 #include "proto/timepacket.h"
+#include "timesyncd/core/standing.h"
 #include "timesyncd/net/auth.h"
 #include "timesyncd/net/packet.h"
 #include "timesyncd/net/udp.h"
@@ -68,6 +71,7 @@ struct peer_link {
 	struct auth auth;
 	uint8_t boot[TIMEPACKET_BOOT_BYTES];
 	bool boot_known;
+	bool is_too_old; /* by the last answer of that boot */
 	struct link_home home;
 	struct replay replay;
 	struct bucket bucket;
@@ -427,6 +431,7 @@ static void learn_boot(struct peer_link *link,
 		return;
 	memcpy(link->boot, head->from_boot, sizeof(link->boot));
 	link->boot_known = true;
+	link->is_too_old = false;
 	link->home = (struct link_home){.address = datagram->from,
 					.address_bytes = datagram->from_bytes};
 	forget_exchanges(link);
@@ -578,6 +583,23 @@ static void remember_asked(struct peer_link *link, uint64_t nonce,
 		link->told = asked;
 }
 
+/* No packet names a release. But a node that does not describe its wall clock
+ * in an answer takes no part in the vote on the date, and must not give the
+ * time. */
+static void judge_release(struct peer_link *link,
+			  const struct packet_answer *answer)
+{
+	const bool is_too_old = !standing_is_told(answer->hears);
+
+	if (is_too_old && !link->is_too_old)
+		log_warn("node %" PRIu32
+			 " is ignored, because it runs a release "
+			 "before " RAFTFS_OLDEST_PEER
+			 ": upgrade it; see UPGRADES in raftfs(7)",
+			 link->id);
+	link->is_too_old = is_too_old;
+}
+
 static void on_reply(struct peer_link *link, const struct timepacket_head *head,
 		     const uint8_t *packet, int64_t t4_ns,
 		     const struct stamps *now)
@@ -595,6 +617,9 @@ static void on_reply(struct peer_link *link, const struct timepacket_head *head,
 		peers->counters.refused_other++;
 		return;
 	}
+	judge_release(link, &answer);
+	if (link->is_too_old)
+		return;
 	end_exchange(link);
 	exchange.t2_ns = answer.t2_ns;
 	exchange.t3_ns = answer.t3_ns;
@@ -749,6 +774,16 @@ static bool is_worth_checking(struct peer_link *link,
 	return true;
 }
 
+/* A node that is too old is still asked, so that its upgrade is noticed. */
+static bool is_ignored(const struct peer_link *link,
+		       const struct timepacket_head *head)
+{
+	return link->is_too_old && knows(link, head) &&
+	       head->kind != TIMEPACKET_HELLO &&
+	       head->kind != TIMEPACKET_WELCOME &&
+	       head->kind != TIMEPACKET_REPLY;
+}
+
 static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 		     int64_t arrival_ns, const struct stamps *now)
 {
@@ -775,6 +810,8 @@ static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 	}
 	if (knows(link, &head))
 		note_source(link, head.kind, datagram);
+	if (is_ignored(link, &head))
+		return;
 	switch ((enum timepacket_kind)head.kind) {
 	case TIMEPACKET_HELLO:
 		on_hello(link, &head, datagram);

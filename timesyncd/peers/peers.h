@@ -4,6 +4,9 @@
  * Packets of strangers, and forged or repeated packets, are counted and not
  * answered. A peer's boot id is learnt from a WELCOME to a nonce of ours, so an
  * old packet can neither pass for a new boot nor reset a replay window.
+ *
+ * A node whose answer shows that its release is too old counts as silent, and
+ * gets no answers.
  */
 #ifndef RAFTFS_TIMESYNCD_PEERS_PEERS_H
 #define RAFTFS_TIMESYNCD_PEERS_PEERS_H

@@ -110,8 +110,7 @@ static bool take_image(struct learner *learner)
 	return true;
 }
 
-/* False: the node has not answered, is of an older release, or sends too much.
- */
+/* False: the node has not answered, has no image, or sends too much. */
 static bool add_part(struct membership_image *image,
 		     const DistributedFs__TierBody *body)
 {

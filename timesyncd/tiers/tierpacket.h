@@ -106,7 +106,7 @@ void tierpacket_put_timeline(DistributedFs__TierBody *body,
 			     uint32_t carrier,
 			     uint8_t scratch[TIMEPACKET_BYTES]);
 /* Returns the cluster's internal time (the timeline) from an ANSWER. The result
- * is UNSYNCED if the answer has only UTC, as from a release before 0.12.0. */
+ * is UNSYNCED if the answer has only UTC. */
 struct timesync_clock
 tierpacket_get_timeline(const DistributedFs__TierBody *body,
 			const struct packet_answer *answer);

@@ -25,7 +25,6 @@ struct node {
 	struct layers layers;
 	struct fallback fallback;
 	bool asked[NODES + 1];
-	bool is_old; /* it answers as a node before 0.9.0 */
 	int64_t deadline_ns, seen_ns;
 	uint32_t seen_disruptions;
 	uint32_t gaps; /* readings without a bound, after the first with one */
@@ -95,8 +94,6 @@ static void answer(struct node *node, uint32_t by)
 						.bound_ns = 100000,
 						.void_after_ns = INT64_MAX,
 						.stratum = 1};
-	} else if (w.nodes[by].is_old) {
-		reply->server_clock = *layers_utc(&w.nodes[by].layers);
 	} else {
 		reply->server_clock = *timeline_of(by);
 		utc = layers_utc(&w.nodes[by].layers);
@@ -286,31 +283,6 @@ static void a_step_of_the_server_is_no_loss(void **state)
 	expect(REFERENCE_EPOCH, 0);
 }
 
-static bool counts(const struct timesync *timesync, uint32_t id)
-{
-	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
-
-	for (uint32_t i = timesync_peers(timesync, views); i-- > 0;)
-		if (views[i].id == id)
-			return views[i].claims;
-	return false;
-}
-
-static void an_earlier_release_bears_witness_of_utc_alone(void **state)
-{
-	const struct layers *layers = &w.nodes[1].layers;
-
-	(void)state;
-	w.nodes[2].is_old = true;
-	run(20 * S);
-	assert_true(counts(layers->utc, 1));
-	assert_true(counts(layers->utc, 3));
-	assert_true(counts(layers->timeline, 1));
-	assert_false(counts(layers->timeline, 3));
-	assert_int_equal(timeline_of(1)->quality, TIMESYNC_HOLDOVER);
-	assert_int_equal(w.nodes[1].fallback.shown.quality, TIMESYNC_SYNCED);
-}
-
 static void a_follower_counts_each_change_of_its_sources(void **state)
 {
 	struct timesync_clock clock = {.quality = TIMESYNC_SYNCED,
@@ -395,7 +367,6 @@ int main(void)
 		IN_WORLD(readers_keep_a_bound_while_the_server_goes_and_comes),
 		IN_WORLD(a_start_without_the_server_leaves_the_timeline),
 		IN_WORLD(a_step_of_the_server_is_no_loss),
-		IN_WORLD(an_earlier_release_bears_witness_of_utc_alone),
 		cmocka_unit_test(a_follower_counts_each_change_of_its_sources),
 		cmocka_unit_test(a_mesh_keeps_its_timeline_near_utc),
 	};

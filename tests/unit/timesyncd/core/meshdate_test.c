@@ -459,55 +459,6 @@ static void utc_outranks_all_also_after_it_is_lost(void **state)
 	end();
 }
 
-static void nodes_of_an_earlier_release_repeat_the_date(void **state)
-{
-	(void)state;
-	begin(3, 9);
-	boot(0, 0);
-	mesh_start(mesh, 1);
-	mesh_start(mesh, 2);
-	assert_true(settles_at(0));
-	assert_false(is_open(0));
-
-	/* One of them carries for a while. */
-	mesh_stop(mesh, 0);
-	assert_true(settles_at(0));
-	boot(0, 8 * HOUR);
-	mesh_run(mesh, 5 * S);
-	assert_int_equal(mesh->leader, 1);
-	assert_true(date_of(0)->old_carrier);
-	assert_non_null(strstr(command(0, DAY), "earlier release"));
-	assert_true(settles_at(0));
-	assert_int_equal(mesh->leader, 0);
-	assert_int_equal(date_of(0)->moves, 0);
-	end();
-}
-
-static void an_earlier_release_confirms_no_date(void **state)
-{
-	(void)state;
-	begin(3, 10);
-	mesh_start(mesh, 0);
-	boot(1, 0);
-	boot(2, 0);
-	mesh_run(mesh, 30 * S);
-	assert_false(shows(0));
-	assert_true(is_open(1));
-	boot(0, 8 * HOUR);
-	assert_true(settles_at(0));
-
-	/* Nor does it make the others forget the command. */
-	assert_null(command(1, -DAY));
-	assert_true(settles_at(-DAY));
-	set(0, EVIDENCE_ABSENT, 0);
-	restart(0);
-	assert_true(settles_at(-DAY));
-	assert_true(date_of(1)->old_carrier);
-	mesh_stop(mesh, 0);
-	assert_true(settles_at(-DAY));
-	end();
-}
-
 static void slow_requests_change_no_vote(void **state)
 {
 	struct meshdate date;
@@ -673,8 +624,6 @@ int main(void)
 		cmocka_unit_test(the_command_outranks_the_clocks),
 		cmocka_unit_test(a_command_is_carried_out_once_or_never),
 		cmocka_unit_test(utc_outranks_all_also_after_it_is_lost),
-		cmocka_unit_test(nodes_of_an_earlier_release_repeat_the_date),
-		cmocka_unit_test(an_earlier_release_confirms_no_date),
 		cmocka_unit_test(slow_requests_change_no_vote),
 		cmocka_unit_test(a_stalled_carrier_drops_a_command),
 		cmocka_unit_test(a_ballot_may_hold_any_numbers),

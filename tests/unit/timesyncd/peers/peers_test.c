@@ -36,6 +36,7 @@ struct side {
 	uint32_t replies, timeouts, refinements, served_count;
 	bool wants_follow_up;
 	uint32_t follow_ups;
+	bool is_too_old;
 };
 
 struct world {
@@ -57,6 +58,14 @@ static const struct timesync_clock *give_utc(void *ctx)
 	struct side *side = ctx;
 
 	return &side->utc;
+}
+
+/* Each release that may be a peer gives the worth of its wall clock. */
+static uint32_t give_hears(void *ctx)
+{
+	const struct side *side = ctx;
+
+	return side->is_too_old ? 0x7fff | 1u << 15 : 1u << 17;
 }
 
 static void take_reply(void *ctx, const struct timesync_exchange *exchange)
@@ -112,6 +121,7 @@ static void open_side(struct world *w, int i)
 	const struct peers_host host = { .ctx = &w->side[i],
 					 .clock = give_clock,
 					 .utc = w->side[i].utc.epoch ? give_utc : NULL,
+					 .hears = give_hears,
 					 .replied = take_reply,
 					 .refined = take_refined,
 					 .wants_follow_up = wants_follow_up,
@@ -229,6 +239,33 @@ static void a_name_leads_to_a_clone_only_once_its_node_is_gone(void **state)
 		assert_int_equal(boot_that_answers(w), boot);
 	peers_close(node);
 	assert_int_not_equal(boot_that_answers(w), boot);
+	end_world(w);
+}
+
+static void a_node_that_is_too_old_is_ignored_until_its_upgrade(void **state)
+{
+	struct world *w = new_world();
+	struct side *old = &w->side[1];
+
+	(void)state;
+	old->is_too_old = true;
+	open_side(w, 0);
+	open_side(w, 1);
+	ask(w);
+	assert_int_equal(w->side[0].replies, 0);
+	peers_ask(old->peers, 1, 50 * NS_PER_MS);
+	while (old->replies + old->timeouts == 0)
+		run_for(w, 0.001);
+	assert_int_equal(old->replies, 0);
+
+	close_side(w, 1);
+	old->is_too_old = false;
+	open_side(w, 1);
+	peers_ask(old->peers, 1, 10 * NS_PER_SEC);
+	while (old->replies + old->timeouts == 1)
+		run_for(w, 0.001);
+	assert_int_equal(old->replies, 1);
+	(void)boot_that_answers(w);
 	end_world(w);
 }
 
@@ -992,7 +1029,7 @@ static void a_forged_follow_up_does_not_displace_the_true_one(void **state)
 	close_relay(w, &relay);
 }
 
-/* Earlier releases never ask, and a recorded request is not fresh. */
+/* A recorded request is not fresh. */
 static void only_a_fresh_request_that_asks_gets_a_follow_up(void **state)
 {
 	(void)state;
@@ -1244,6 +1281,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			a_name_leads_to_a_clone_only_once_its_node_is_gone),
+		cmocka_unit_test(
+			a_node_that_is_too_old_is_ignored_until_its_upgrade),
 		cmocka_unit_test(two_strangers_learn_each_other_and_exchange),
 		cmocka_unit_test(an_answer_carries_both_clocks),
 		cmocka_unit_test(
