@@ -96,7 +96,7 @@ static inline bool shiftline_is_rate(int64_t ppb)
 
 /* Rates are divided into bands that are 1000 ppm wide. Returns the middle of
  * the band that contains `ppb`: the nearest multiple of 1000 ppm, in a tie the
- * one nearer to 0. Releases before 0.12.0 know only band 0. */
+ * one nearer to 0. */
 static inline int64_t shiftline_band_ppb(int64_t ppb)
 {
 	const int64_t half = SHIFTLINE_RATE_MAX_PPB;

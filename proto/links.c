@@ -392,8 +392,6 @@ static void dial_at_once(struct link *link)
 		dial(link);
 }
 
-static void close_accepted(const struct link *link);
-
 static bool take_seat(struct link *link, uint64_t incarnation)
 {
 	const struct seat_links standing = standing_links(link);
@@ -404,7 +402,7 @@ static bool take_seat(struct link *link, uint64_t incarnation)
 	    SEAT_GRANTED)
 		return false;
 	if (link->in != NULL && link->in->claim.incarnation != incarnation)
-		close_accepted(link);
+		link_close_accepted(link);
 	return true;
 }
 
@@ -492,8 +490,7 @@ static void on_patience_ended(struct ev_loop *ev, ev_timer *timer, int revents)
 	close_inbound(timer->data);
 }
 
-/* The peer's connection, and its lanes. */
-static void close_accepted(const struct link *link)
+void link_close_accepted(const struct link *link)
 {
 	struct inbound *in, *next;
 
@@ -513,7 +510,7 @@ static void attach_inbound(struct link *link, struct inbound *in)
 
 static void welcome(struct link *link, struct inbound *in)
 {
-	close_accepted(link);
+	link_close_accepted(link);
 	attach_inbound(link, in);
 	link->in = in;
 	link_note_refusal(link, REFUSALS_CODE_NONE, "");
@@ -597,7 +594,7 @@ static void on_inbound_closed(struct conn *conn, void *ctx, enum rfs_err why)
 	forget_inbound(in);
 	if (link == NULL)
 		return;
-	close_accepted(link);
+	link_close_accepted(link);
 	kind->lost(link, false);
 	if (seat_is_contested(&link->seat, clock_raw_ns()))
 		dial_at_once(link);
@@ -851,7 +848,7 @@ static void remove_link(struct links *links, uint32_t i)
 		(--links->count - i) * sizeof(links->list[0]));
 	close_dialled(link);
 	ev_timer_stop(links->ev, &link->redial);
-	close_accepted(link);
+	link_close_accepted(link);
 	if (links->kind->removed != NULL)
 		links->kind->removed(link);
 	free(link);
@@ -875,7 +872,7 @@ static void close_connections(struct links *links)
 {
 	for (uint32_t i = 0; i < links->count; i++) {
 		close_dialled(links->list[i]);
-		close_accepted(links->list[i]);
+		link_close_accepted(links->list[i]);
 	}
 }
 

@@ -243,6 +243,8 @@ RFS_MUST_USE bool link_accepted(struct link *link, uint64_t incarnation);
  * failure. */
 void link_refused(struct link *link, const char *code, const char *why,
 		  double again_sec);
+/* Closes the connection that the peer has dialled, and its lanes. */
+void link_close_accepted(const struct link *link);
 
 /* Dials `count` extra connections to the peer (lanes), so that bulk data does
  * not delay other frames. Call it after link_accepted(). */

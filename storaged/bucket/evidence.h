@@ -5,8 +5,8 @@
  * Object stores charge for downloads, so the nodes share these reads. The
  * random salt in an object's name selects the member that reads for all, which
  * also spreads the load. A node reads by itself if that member is late, or
- * answers with an error, as releases before 0.17.0 do. A node never passes a
- * peer's question on to a third node.
+ * answers with an error. A node never passes a peer's question on to a third
+ * node.
  */
 #ifndef RAFTFS_STORAGED_BUCKET_EVIDENCE_H
 #define RAFTFS_STORAGED_BUCKET_EVIDENCE_H

@@ -55,8 +55,11 @@ struct lane {
 };
 
 struct peer {
-	struct link link;	  /* first: proto/links.h makes both */
-	uint32_t command_version; /* as in its last hello */
+	struct link link; /* first: proto/links.h makes both */
+	/* These two are from its last answer to a hello. */
+	uint32_t command_version;
+	uint64_t incarnation;
+	bool is_too_old; /* That process does not know the cluster's version. */
 	struct pending questions;
 	struct put_lane *puts; /* while the link is ready */
 	struct lane gets;
@@ -235,11 +238,12 @@ static void on_hello_reply(void *ctx, void *message)
 			     0.);
 		return;
 	}
-	if (reply->command_version < cluster_version(cluster)) {
+	peer->incarnation = reply->incarnation;
+	peer->is_too_old = reply->command_version < cluster_version(cluster);
+	if (peer->is_too_old) {
 		link_refused(&peer->link, REFUSALS_CODE_VERSION,
-			     "its release is too old for the cluster's "
-			     "version: upgrade it",
-			     0.);
+			     CLUSTER_TOO_OLD, 0.);
+		link_close_accepted(&peer->link);
 		return;
 	}
 	if (!link_accepted(&peer->link, reply->incarnation))
@@ -473,6 +477,13 @@ uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node)
 	const struct peer *peer = peer_of(cluster, node);
 
 	return peer && peer->link.ready ? peer->command_version : 0;
+}
+
+bool cluster_is_too_old(const struct link *link, uint64_t incarnation)
+{
+	const struct peer *peer = (const struct peer *)link;
+
+	return peer->is_too_old && peer->incarnation == incarnation;
 }
 
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node)

@@ -73,6 +73,16 @@ uint32_t cluster_version(const struct cluster *cluster);
  * is not connected. */
 uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node);
 
+/* Both nodes log this reason for a refusal. */
+#define CLUSTER_TOO_OLD                                                        \
+	"the older of the two nodes does not know the cluster's version: "     \
+	"upgrade it; see UPGRADES in raftfs(7)"
+
+/* Returns true if this process of a peer does not know the cluster's version.
+ * A hello names no release, so only the peer's answer to our own hello tells.
+ */
+bool cluster_is_too_old(const struct link *link, uint64_t incarnation);
+
 /* Returns true if `node` is connected, so that requests can be sent to it. */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
 

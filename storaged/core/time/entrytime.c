@@ -13,16 +13,7 @@ void entrytime_advance(struct apply *a, const struct machine_entry *entry)
 	struct filetime *time = &a->meta.filetime;
 
 	if (entry->epoch == a->meta.epoch) {
-		const int64_t was_ms = time->shift_ns / NS_PER_MS;
-
 		*time = filetime_advance(*time, elapsed_ns);
-		/* The "shift" is the offset from log time to cluster time.
-		 * Mounts of earlier releases know only its present value, and
-		 * not the rate at which it changes. So they must be told
-		 * whenever it has changed by 1 ms. */
-		a->effects->time_shifted |=
-			time->line.serial &&
-			time->shift_ns / NS_PER_MS != was_ms;
 	} else {
 		*time = filetime_enter_epoch(*time, elapsed_ns);
 		a->effects->time_shifted = true;

@@ -355,23 +355,17 @@ static int64_t error_after_ns(const struct course *c, int64_t after_ns)
 
 /* Returns true if cluster time needs no new correction.
  *
- * A fast slew needs special care in two ways. First, it always misses its aim a
- * little, because its log entry takes time to commit. So a larger error is
- * allowed while much of the slew remains. Second, earlier releases cannot read
- * a `line` that contains so fast a rate. So once the slew has ended, a new
- * correction must replace it.
+ * A fast slew always misses its aim a little, because its log entry takes time
+ * to commit. So a larger error is allowed while much of the slew remains.
  */
 static bool is_on_course(const struct course *c, int64_t after_ns)
 {
 	const struct shiftline *line = &c->time.line;
 	int64_t room_ns = c->room_ns;
 
-	if (!has_one_band(line)) {
-		if (c->ts_ns >= line->bend_ts_ns[SHIFTLINE_BENDS - 1])
-			return false;
+	if (!has_one_band(line))
 		room_ns += llabs(aim_ns(c->time, c->ts_ns) / 4 -
 				 c->time.shift_ns / 4);
-	}
 	return interval_contains(
 		interval_widen(most_after(c, after_ns), room_ns),
 		aim_ns(c->time, c->ts_ns + after_ns));

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "proto/storage.pb-c.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/putqueue.h"
 #include "tests/unit/storaged/trio.h"
@@ -266,11 +267,97 @@ static void a_garbled_duplicate_does_not_replace_a_copy(void **state)
 	assert_int_equal(puts[3].chunk.err, RFS_ERR_EXIST);
 }
 
+/* Node 3 as a process that knows only the first format of commands. */
+static struct {
+	DistributedFs__StorageHello hello;
+	char refusal[LINK_REFUSED_MAX];
+} old;
+
+static void old_greets(struct link *link)
+{
+	assert_int_equal(
+		conn_send(link->out, FRAME_STORAGE_HELLO, &old.hello.base, -1),
+		RFS_ERR_OK);
+}
+
+static void old_hears(struct link *link, const struct frame *frame)
+{
+	DistributedFs__StorageHelloReply *reply = (void *)frame_unpack(
+		frame, &distributed_fs__storage_hello_reply__descriptor);
+
+	assert_non_null(reply);
+	snprintf(old.refusal, sizeof(old.refusal), "%s", reply->reason);
+	if (reply->err != RFS_ERR_OK)
+		link_refused(link, REFUSALS_CODE_OTHER, reply->reason, 0.);
+	else
+		assert_true(link_accepted(link, reply->incarnation));
+	frame_free(reply);
+}
+
+static struct link *old_answers(struct inbound *in, const struct frame *frame)
+{
+	DistributedFs__StorageHelloReply reply =
+		DISTRIBUTED_FS__STORAGE_HELLO_REPLY__INIT;
+
+	(void)frame;
+	reply.command_version = 1;
+	reply.incarnation = old.hello.incarnation;
+	(void)!inbound_send(in, FRAME_STORAGE_HELLO_REPLY, &reply.base);
+	return NULL;
+}
+
+static void old_loses(struct link *link, bool dialled)
+{
+	(void)link;
+	(void)dialled;
+}
+
+static bool old_is_refused(struct trio *trio)
+{
+	(void)trio;
+	return strstr(old.refusal, "see UPGRADES in raftfs(7)") != NULL;
+}
+
+static void a_node_that_is_too_old_is_refused_until_its_upgrade(void **state)
+{
+	static const struct links_kind kind = {
+		.name = "old",
+		.link_bytes = sizeof(struct link),
+		.port_at = offsetof(struct config_node, storage_port),
+		.queue_bytes = MIB,
+		.greet = old_greets,
+		.answer = old_hears,
+		.lost = old_loses,
+		.hello = old_answers,
+	};
+	struct trio *trio = *state;
+	struct storaged *third = &trio->nodes[2].s;
+
+	trio_stop(trio, 3);
+	distributed_fs__storage_hello__init(&old.hello);
+	old.hello.node = 3;
+	old.hello.incarnation = 1;
+	old.hello.config_digest = (ProtobufCBinaryData){
+		sizeof(third->config.digest), third->config.digest};
+	struct links *links =
+		links_new(trio->loop, &kind, config_self(&third->config),
+			  &third->key, old.hello.incarnation, NULL);
+
+	assert_non_null(links);
+	links_set(links, third->config.nodes, 1);
+	trio_until(trio, old_is_refused);
+	assert_false(cluster_is_connected(trio->nodes[0].s.cluster, 3));
+	links_free(links);
+	trio_start(trio, 3);
+	trio_until(trio, trio_all_connected);
+}
+
 int main(void)
 {
 #define FIVE(name) cmocka_unit_test_setup_teardown(name, five, end)
 	const struct CMUnitTest tests[] = {
 		FIVE(who_leaves_is_hung_up_on_and_who_comes_is_dialled),
+		FIVE(a_node_that_is_too_old_is_refused_until_its_upgrade),
 		FIVE(who_comes_gets_what_was_written_before),
 		FIVE(who_comes_is_whole_though_clients_go_on_writing),
 		FIVE(who_comes_does_not_wait_for_what_nobody_has),

@@ -236,10 +236,6 @@ static void any_oscillator_follows(bool of_reference, int64_t after_ns,
 		assert_in_range(run.worst_ns, 0, within_ns);
 		assert_in_range(run.orders, 0, 8);
 	}
-	/* Earlier releases can read the line of an ordinary leader. */
-	for (int i = 0; i <= SHIFTLINE_BENDS; i++)
-		assert_int_equal(shiftline_band_ppb(run.time.line.rate_ppb[i]),
-				 0);
 }
 
 static void any_oscillator_stays_within_the_bound_to_utc(void **state)
