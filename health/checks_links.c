@@ -42,8 +42,8 @@ static const DistributedFs__RaftPeer *refusal(const struct collect_node *node,
 	return NULL;
 }
 
-/* An earlier release sends no code, and a later one may send an unknown one.
- * Both get the general fault, whose text still gives the reason. */
+/* A later release may send an unknown code. That code gets the general fault,
+ * whose text still gives the reason. */
 static enum fault_code fault_of(const DistributedFs__RaftPeer *refused)
 {
 	if (strcmp(refused->refused_code, REFUSALS_CODE_VERSION) == 0)

@@ -153,16 +153,10 @@ static void show_raft(const struct sheet *sheet,
 		     status->peers[i]->name);
 }
 
-/* Daemons of earlier versions report none, and no bytes of their links. */
-static bool has_activity(const DistributedFs__ControlReply *reply)
-{
-	return reply != NULL && reply->activity != NULL;
-}
-
 static void show_activity(const struct sheet *sheet,
 			  const DistributedFs__ControlReply *reply)
 {
-	if (has_activity(reply))
+	if (reply != NULL && reply->activity != NULL)
 		show(sheet, &reply->activity->base, NULL, NULL);
 }
 
@@ -282,12 +276,12 @@ static void show_node(const struct sheet *sheet)
 		show_activity(sheet, node->storage);
 		break;
 	case METRICS_RAFT_LINK:
-		if (has_activity(node->raft) && node->raft->raft)
+		if (node->raft && node->raft->raft)
 			show_links(sheet, node->raft->raft->links,
 				   node->raft->raft->n_links);
 		break;
 	case METRICS_STORAGE_LINK:
-		if (has_activity(node->storage) && node->storage->storage)
+		if (node->storage && node->storage->storage)
 			show_links(sheet, node->storage->storage->links,
 				   node->storage->storage->n_links);
 		break;
@@ -362,9 +356,7 @@ static void print_host_offset(FILE *out, const struct collect_node *nodes,
 		const DistributedFs__TimesyncStatus *clock =
 			collect_clock(&nodes[i]);
 
-		/* Before 0.17.0, only a daemon that steers tells the offset. */
-		if (clock == NULL || clock->cluster_ns == 0 ||
-		    (!clock->steers && clock->host_offset_ns == 0))
+		if (clock == NULL || clock->cluster_ns == 0)
 			continue;
 		/* A fall-back may just repeat the host's clock. */
 		if (strcmp(clock->utc_quality, "UNSYNCED") == 0)

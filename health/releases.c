@@ -5,7 +5,6 @@
 #include <string.h>
 
 #define NODES_MAX (CONFIG_NODES_MAX + 1)
-#define UNTOLD	  "earlier" /* before nodes told their version */
 
 struct release {
 	const char *node;
@@ -16,10 +15,10 @@ struct release {
 static void add(struct release *list, size_t *count, const char *node,
 		const char *version)
 {
-	if (*count < NODES_MAX)
+	if (*count < NODES_MAX && version[0] != '\0')
 		list[(*count)++] = (struct release){
 			.node = node,
-			.version = version[0] != '\0' ? version : UNTOLD,
+			.version = version,
 		};
 }
 
@@ -88,7 +87,7 @@ bool releases_text(const struct collect_nodes *nodes,
 	for (size_t i = 0; i < count; i++)
 		versions += strcmp(list[i].version, list[0].version) != 0;
 	if (versions == 0) {
-		if (count > 0 && strcmp(list[0].version, UNTOLD) != 0)
+		if (count > 0)
 			snprintf(text, RELEASES_TEXT_MAX, "%s",
 				 list[0].version);
 		return false;

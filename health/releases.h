@@ -6,7 +6,7 @@
 
 #define RELEASES_TEXT_MAX 384
 
-/* Writes a text such as "0.3.0", or "0.3.0 on n1 n2, earlier on n3" if the
+/* Writes a text such as "1.1.0", or "1.1.0 on n1 n2, 1.0.0 on n3" if the
  * versions differ, or "" if no node reports a version. Returns true if the
  * versions differ. */
 bool releases_text(const struct collect_nodes *nodes,

@@ -9,7 +9,7 @@
 
 #define HOUR_NS (3600 * NS_PER_SEC)
 
-/* A node of an earlier release does not report the reach. */
+/* Returns -1 while the window holds no past state. */
 static int64_t reach_of(const DistributedFs__TreeUsage *tree)
 {
 	return tree->window_oldest_ns != 0 ? tree->window_reach_ns : -1;

@@ -89,8 +89,7 @@ struct clock_tsc {
  *
  *	|cluster(t) + offset_ns - UTC(t)| <= bound_ns + growth_ppb * age / 1e9
  *
- * If all fields are zero, there is no bound to UTC. Writers before 0.9.0 leave
- * them zero.
+ * If all fields are zero, there is no bound to UTC.
  */
 struct clock_utc {
 	int64_t offset_ns;
@@ -110,7 +109,7 @@ struct clock_utc {
  * returns. The daemons read the other page. Its second clock is a copy of the
  * main clock of clock.page.
  *
- * Writers before 0.12.0 leave this struct zero, which means UNSYNCED.
+ * If all fields are zero, the clock is UNSYNCED.
  */
 struct clock_second {
 	enum clock_quality quality;
@@ -178,7 +177,7 @@ struct clock_sample {
 	 * -+ bound. Its lower end is low_inset_ns above cluster(t) - bound, and
 	 * its upper end is high_inset_ns below cluster(t) + bound. These
 	 * distances hold at asof_ns, and then grow at the rates in the _ppb
-	 * fields. Writers before 0.4.0 leave 0, which is also correct. */
+	 * fields. */
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 	struct clock_tsc tsc;
@@ -248,7 +247,7 @@ struct clockpage {
 	_Atomic uint32_t utc_growth_ppb;
 	_Atomic uint32_t utc_life_ms;
 	_Atomic uint32_t utc_quality;
-	/* offset 320: zero in the pages of writers before 0.9.0 */
+	/* offset 320 */
 	_Atomic uint64_t vm_marker;
 	/* offset 328: struct clock_second */
 	_Atomic uint32_t second_quality;

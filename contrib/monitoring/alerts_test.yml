@@ -109,8 +109,8 @@ tests:
   - name: only a disk that fills fast raises an alert
     interval: 1m
     input_series:
-      - {series: 'raftfs_storage_free_bytes{node="n1"}', values: 5000-10x70}
-      - {series: 'raftfs_storage_free_bytes{node="n2"}', values: 5000-1x70}
+      - {series: 'raftfs_disk_available_bytes{node="n1"}', values: 5000-10x70}
+      - {series: 'raftfs_disk_available_bytes{node="n2"}', values: 5000-1x70}
       - {series: 'raftfs_storage_free_bytes{node="cache"}', values: 5000-10x70}
       - {series: 'raftfs_disk_available_bytes{node="cache"}', values: 5000+0x70}
     alert_rule_test:

@@ -101,14 +101,12 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	DistributedFs__ObjectReply *reply = (void *)frame_unpack(
 		frame, &distributed_fs__object_reply__descriptor);
 
-	if (reply == NULL)
-		print_step(check, STEP_DAEMON, "its answer is malformed");
-	else if (reply->trial != NULL)
+	if (reply != NULL && reply->trial != NULL)
 		take_report(check, reply->trial);
-	else if (reply->err != RFS_ERR_OK)
+	else if (reply != NULL && reply->err != RFS_ERR_OK)
 		print_step(check, STEP_DAEMON, reply->reason);
 	else
-		check->why_here = "is of a release before 0.17.0";
+		print_step(check, STEP_DAEMON, "its answer is malformed");
 	frame_free(reply);
 	conn_close(conn);
 	ev_break(check->s3.loop, EVBREAK_ONE);

@@ -169,7 +169,7 @@ static bool is_configured(struct job *job, const char *name,
 		return true;
 	COMPLAIN(job,
 		 "%s has no section \"objects\"; add it to its raftfs.conf "
-		 "and reload the node (release 0.7.0 or later)",
+		 "and reload the node",
 		 name);
 	return false;
 }

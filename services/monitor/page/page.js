@@ -196,7 +196,7 @@ function quotasTile(data, title, kinds, total, whenNone) {
     rest.length > 0 && note(rest));
 }
 
-// A node of an earlier release tells only the length that was set.
+// The reach is -1 while the window holds no past state.
 function describeWindow({ window_ns: length, window_reach_ns: reach }) {
   if (!length) return "off";
   return reach >= 0 ? `the last ${age(reach)}, set to ${age(length)}` : `the last ${age(length)}`;

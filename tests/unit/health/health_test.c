@@ -953,11 +953,11 @@ static void an_upgrade_under_way_is_told_and_is_no_fault(void **state)
 	health_check(&s.nodes, "", &verdict);
 	assert_non_null(strstr(verdict.line, ", version 0.4.0"));
 	assert_string_equal(verdict.versions, "");
-	s.rafts[1].release = (char *)"";
+	s.rafts[1].release = (char *)"0.3.1";
 	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_OK);
 	assert_null(strstr(verdict.line, "version"));
-	assert_string_equal(verdict.versions, "0.4.0 on n1 n3, earlier on n2");
+	assert_string_equal(verdict.versions, "0.4.0 on n1 n3, 0.3.1 on n2");
 }
 
 static void one_node_knows_the_versions_of_those_it_hears(void **state)
