@@ -283,6 +283,30 @@ static void a_step_of_the_server_is_no_loss(void **state)
 	expect(REFERENCE_EPOCH, 0);
 }
 
+static bool counts(const struct timesync *timesync, uint32_t id)
+{
+	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
+
+	for (uint32_t i = timesync_peers(timesync, views); i-- > 0;)
+		if (views[i].id == id)
+			return views[i].claims;
+	return false;
+}
+
+static void a_peer_bears_witness_of_both_clocks(void **state)
+{
+	const struct layers *layers = &w.nodes[1].layers;
+
+	(void)state;
+	run(20 * S);
+	assert_true(counts(layers->utc, 1));
+	assert_true(counts(layers->utc, 3));
+	assert_true(counts(layers->timeline, 1));
+	assert_true(counts(layers->timeline, 3));
+	assert_int_equal(timeline_of(1)->quality, TIMESYNC_SYNCED);
+	assert_int_equal(w.nodes[1].fallback.shown.quality, TIMESYNC_SYNCED);
+}
+
 static void a_follower_counts_each_change_of_its_sources(void **state)
 {
 	struct timesync_clock clock = {.quality = TIMESYNC_SYNCED,
@@ -367,6 +391,7 @@ int main(void)
 		IN_WORLD(readers_keep_a_bound_while_the_server_goes_and_comes),
 		IN_WORLD(a_start_without_the_server_leaves_the_timeline),
 		IN_WORLD(a_step_of_the_server_is_no_loss),
+		IN_WORLD(a_peer_bears_witness_of_both_clocks),
 		cmocka_unit_test(a_follower_counts_each_change_of_its_sources),
 		cmocka_unit_test(a_mesh_keeps_its_timeline_near_utc),
 	};
