@@ -5,10 +5,7 @@
 #include <string.h>
 
 #include "common/version.h"
-
-#define TOO_OLD                                                                \
-	"the node runs a release before " RAFTFS_OLDEST_PEER "; upgrade the "  \
-	"nodes first: see UPGRADES in raftfs(7)"
+#include "proto/refusals.h"
 
 /* The previous release names itself in no answer, but it is the first to know
  * OP_VERSIONS. Older nodes refuse an unknown operation with "no such
@@ -55,7 +52,7 @@ enum rfs_err node_release_check(struct channel *channel, struct call *call)
 		return call->err;
 	}
 	if (err == RFS_ERR_VERSION)
-		snprintf(call->reason, sizeof(call->reason), TOO_OLD);
+		snprintf(call->reason, sizeof(call->reason), REFUSALS_OLD_NODE);
 	call_drop_reply(call);
 	call->err = err;
 	return err;

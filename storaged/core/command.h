@@ -45,6 +45,9 @@
 /* The newest format of commands that this release knows. A node stops when it
  * must apply a command in a newer format. */
 #define COMMAND_VERSION 31u
+/* Every node can apply log commands of this format. It is the format of the
+ * oldest release that may be a peer (RAFTFS_OLDEST_PEER). */
+#define COMMAND_VERSION_OLDEST 31u
 
 /* Each COMMAND_VERSION_X is the format that introduced a feature. A comment
  * beside it names the ops, traits, flags or fields. The first nine introduced:

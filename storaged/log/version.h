@@ -1,9 +1,9 @@
 /* The cluster's version: the format of log commands that nodes may propose.
  *
- * The version is the newest format in the log, but at least FORMAT_OLDEST
- * (disk/format.h). So it never falls. When all members can apply a newer
+ * The version is the newest format in the log (disk/format.h), but at least
+ * COMMAND_VERSION_OLDEST. So it never falls. When all members can apply a newer
  * format, the leader raises the version by proposing one entry of that format.
- * The leader raises a new or older log to FORMAT_OLDEST at once, without
+ * The leader raises a new or older log to the lowest version at once, without
  * waiting for absent members.
  * docs/internals/COMPATIBILITY.md has the reasons. */
 #ifndef RAFTFS_STORAGED_LOG_VERSION_H

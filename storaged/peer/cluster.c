@@ -469,7 +469,7 @@ void cluster_free(struct cluster *cluster)
 
 uint32_t cluster_version(const struct cluster *cluster)
 {
-	return MAX(state_format(cluster->deps.state), FORMAT_OLDEST);
+	return MAX(state_format(cluster->deps.state), COMMAND_VERSION_OLDEST);
 }
 
 uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node)

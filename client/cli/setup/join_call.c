@@ -11,6 +11,9 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/address.h"
+#include "proto/refusals.h"
+#include "proto/storage.pb-c.h"
+#include "storaged/core/command.h"
 
 #define CONNECT_NS (5 * NS_PER_SEC)
 #define ANSWER_NS  (30 * NS_PER_SEC)
@@ -83,6 +86,33 @@ enum rfs_err join_call_connect(struct join_call *call)
 				 at->ai_next != NULL ? 0 : call->timeout_ns);
 	freeaddrinfo(all);
 	return err;
+}
+
+/* A storaged names its newest command format even when it refuses a hello. */
+enum rfs_err join_call_check_release(struct join_call *call)
+{
+	const DistributedFs__StorageHello hello =
+		DISTRIBUTED_FS__STORAGE_HELLO__INIT;
+	const int64_t until_ns = clock_raw_ns() + CONNECT_NS;
+	DistributedFs__StorageHelloReply *reply = NULL;
+	struct bytes body;
+
+	if (control_send(&call->link, FRAME_STORAGE_HELLO, &hello.base,
+			 until_ns) == RFS_ERR_OK &&
+	    control_receive(&call->link, FRAME_STORAGE_HELLO_REPLY, until_ns,
+			    &body) == RFS_ERR_OK)
+		reply = distributed_fs__storage_hello_reply__unpack(
+			NULL, body.bytes, body.data);
+	const bool is_too_old = reply != NULL &&
+				reply->command_version < COMMAND_VERSION_OLDEST;
+
+	distributed_fs__storage_hello_reply__free_unpacked(reply, NULL);
+	if (is_too_old) {
+		call->why = REFUSALS_OLD_NODE;
+		return RFS_ERR_VERSION;
+	}
+	join_call_close(call);
+	return join_call_connect(call);
 }
 
 static bool is_proven(const struct join_call *call)

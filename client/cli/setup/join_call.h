@@ -31,6 +31,11 @@ struct join_call {
 /* Tries each address of the host; blocks. Returns CLOSED if none answers. */
 RFS_MUST_USE enum rfs_err join_call_connect(struct join_call *call);
 
+/* Returns VERSION if the connected node's release is too old for this host.
+ * The question uses the connection up, so otherwise the function returns the
+ * result of a new join_call_connect(). */
+RFS_MUST_USE enum rfs_err join_call_check_release(struct join_call *call);
+
 /* Signs and sends the request. After OK, reply->config is proved to come from
  * the token's cluster. After BUSY, NO_QUORUM or CLOSED the caller may try
  * again. Other errors are final refusals. */

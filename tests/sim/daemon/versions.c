@@ -80,7 +80,7 @@ void versions_applied(struct node *node, const struct machine_entry *entry)
 	world->daemons->has_command = true;
 	if (began_old(world))
 		world_cover(world, COVER_FOUNDED_OLD);
-	else if (format < FORMAT_OLDEST)
+	else if (format < COMMAND_VERSION_OLDEST)
 		world_violate(world, node->id, "version-new",
 			      "the first command has format %u", format);
 	else if (daemon_of(&world->nodes[ODD_NODE - 1])->port_blocked_until_ns >

@@ -34,6 +34,11 @@ fails_as 1 "$nodes_first" rfs 1 ls / && fails_as 1 "$nodes_first" rfs 1 mkdir /n
 ok "a new command refuses these nodes, also from another host" $?
 fails_as '[1-9][0-9]?' "$nodes_first" "$B/raftfs-mount" "$W/n1/run/files.sock" "$W/m" && ! mountpoint -q "$W/m"
 ok "so does a new mount" $?
+token=$(in_node 1 "$earlier/build/raftfs" -c "$W/n1/raftfs.conf" client add new --allow rw:/ 2>&1 |
+	grep -oE 'client1\.[-_A-Za-z0-9]+') && mkdir "$W/new" &&
+	fails_as 1 "$nodes_first" in_node 2 "$B/raftfs" -c "$W/new/raftfs.conf" join 10.77.7.1 "$token" &&
+	[ -z "$(ls -A "$W/new")" ]
+ok "a new host does not join them" $?
 stop 1
 refuses_start 1
 ok "a new node does not start beside them" $?
