@@ -20,6 +20,9 @@ struct holder_wait {
 	 * another host has the delegation. This attempt then fails at once if
 	 * it would have to wait. */
 	bool is_known;
+	/* True if another change of the same directory already waits. The first
+	 * attempt then fails at once too. */
+	bool is_expected;
 	/* True if a signal to the program has ended the wait, so that the
 	 * change is not attempted again. */
 	bool is_last;

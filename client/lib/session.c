@@ -302,7 +302,7 @@ enum rfs_err session_confirm_locks(struct raftfs *fs, uint64_t session)
 
 static void keep_session(struct raftfs *fs)
 {
-	void (*end_doubts)(struct raftfs * fs) = fs->shared->end_doubts;
+	void (*end_doubts)(struct raftfs *fs) = fs->shared->end_doubts;
 	struct raftfs brief = session_within(fs, SESSION_LEASE_RENEW_LIMIT_NS);
 
 	pthread_mutex_lock(&fs->shared->channel.lock);
@@ -357,7 +357,7 @@ static void *keeper(void *arg)
 		}
 		keep_session(fs);
 		answer_roll_call(fs);
-		void (*turn)(struct raftfs * fs) = fs->shared->turn;
+		void (*turn)(struct raftfs *fs) = fs->shared->turn;
 
 		if (turn != NULL)
 			turn(fs);
@@ -708,7 +708,8 @@ static int64_t gives_way_ns(const struct holder_wait *wait)
 {
 	if (wait == NULL)
 		return 0;
-	return clock_raw_ns() + (wait->is_known ? 0 : INFLIGHT_RECALL_NS);
+	return clock_raw_ns() +
+	       (wait->is_known || wait->is_expected ? 0 : INFLIGHT_RECALL_NS);
 }
 
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)

@@ -381,6 +381,8 @@ void changes_serve(fuse_req_t req, struct change *change)
 	const struct request_info *request = mount_request(req);
 	struct raftfs fs = mount_fs(req);
 	const bool has_lease = mount->leases.is_enabled;
+	const bool may_lock_dir =
+		kind->route == CHANGE_NAMES || kind->route == CHANGE_ATTRIBUTES;
 	enum rfs_err err = RFS_ERR_OK;
 	struct fuse_entry_param entry;
 	struct own own;
@@ -393,6 +395,8 @@ void changes_serve(fuse_req_t req, struct change *change)
 	/* The kernel gives the pages of a mapping only once. */
 	if (change->fi != NULL && change->fi->writepage)
 		fs.asker.wait = NULL;
+	if (may_lock_dir)
+		holder_waits_expect(req, change->command.ino);
 	if (has_lease)
 		err = own_begin(&own, &fs, &mount->leases, &change->command,
 				request);
@@ -417,8 +421,7 @@ void changes_serve(fuse_req_t req, struct change *change)
 	if (change->has_found)
 		entry.attr_timeout = entry.entry_timeout = 0;
 	const bool restarts =
-		(kind->route == CHANGE_NAMES ||
-		 kind->route == CHANGE_ATTRIBUTES) &&
+		may_lock_dir &&
 		holder_waits_restart(req, &change->command,
 				     kind->route == CHANGE_NAMES, err);
 	const bool arrived = err == RFS_ERR_OK && reply_success(change, &entry);

@@ -116,6 +116,28 @@ bool holder_waits_need_getattr(uint64_t dir)
 	return is_needed;
 }
 
+void holder_waits_expect(fuse_req_t req, uint64_t dir)
+{
+	const struct asker *caller = &mount_request(req)->caller;
+	bool has_waiter = false;
+
+	if (restarts.count == 0 || caller->thread == 0)
+		return;
+	const int64_t now_ns = clock_raw_ns();
+
+	pthread_mutex_lock(&restarts.lock);
+	for (size_t i = 0; i < RESTARTS_MAX && !has_waiter; i++) {
+		const struct restart *restart = &restarts.list[i];
+
+		has_waiter = restart->thread != 0 && restart->dirs[0] == dir &&
+			     now_ns < restart->walk_raw_ns;
+	}
+	/* A call that has begun again gets no second ESTALE. */
+	if (has_waiter && find(caller->thread) == NULL && caller->wait != NULL)
+		caller->wait->is_expected = true;
+	pthread_mutex_unlock(&restarts.lock);
+}
+
 /* --- restarting --- */
 
 /* Returns the inode with this name if it is a directory, else 0. */

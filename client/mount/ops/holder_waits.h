@@ -18,6 +18,12 @@
 
 #include "client/mount/mount.h"
 
+/* Call it before a change of this directory is tried. If another change of the
+ * directory has just begun to wait, this one does not try for 2 s either. The
+ * kernel's lock would else pass from one such change to the next, and readers
+ * would wait for all of them. */
+void holder_waits_expect(fuse_req_t req, uint64_t dir);
+
 /* Call it for each change of names or attributes, before the reply. Returns
  * true if the change must wait for another host, and was answered with ESTALE
  * so that the kernel restarts the system call. */

@@ -19,6 +19,7 @@ MOUNTS = 'near', 'far'
 TIMEOUT_S = 5  # of those mounts
 PATIENCE_S = 30
 CROWD = 40  # more than the workers of a mount
+QUEUE = 20  # if each change of a directory kept its lock for 2 s, so many would outlast our patience
 LARGE = os.urandom(6 << 20)
 LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -100,6 +101,7 @@ def start_bystanders(name):
             Job(errno_of, 'setxattr', d, f'user.{name}'.encode(), b'x', ctypes.c_size_t(1), 0),
             Job(subprocess.call, ['sh', '-c', 'mkdir "$0" & while kill -STOP $!; do kill -CONT $!; '
                                   'test -e "$0" && break; sleep 1; done 2>/dev/null; wait $!', d / f'{name}-stopped']),
+            *(Job(errno_of, 'mkdir', d / f'{name}-sub{number}', 0o755) for number in range(QUEUE)),
             Job(errno_of, 'rename', WORK / name / f'{name}-dir', WORK / name / f'{name}-moved')]
 
 
