@@ -34,7 +34,7 @@ fails_as 1 "$nodes_first" rfs 1 ls / && fails_as 1 "$nodes_first" rfs 1 mkdir /n
 ok "a new command refuses these nodes, also from another host" $?
 fails_as '[1-9][0-9]?' "$nodes_first" "$B/raftfs-mount" "$W/n1/run/files.sock" "$W/m" && ! mountpoint -q "$W/m"
 ok "so does a new mount" $?
-token=$(in_node 1 "$earlier/build/raftfs" -c "$W/n1/raftfs.conf" client add new --allow rw:/ 2>&1 |
+token=$(in_node 1 "$earlier/build/raftfs" -c "$W/n1/raftfs.conf" client add new / 2>&1 |
 	grep -oE 'client1\.[-_A-Za-z0-9]+') && mkdir "$W/new" &&
 	fails_as 1 "$nodes_first" in_node 2 "$B/raftfs" -c "$W/new/raftfs.conf" join 10.77.7.1 "$token" &&
 	[ -z "$(ls -A "$W/new")" ]
@@ -47,8 +47,8 @@ wait_until 30 lists 1
 ok "the earlier release starts again" $?
 
 # --- two mounts are forgotten. The first one meets another cluster, whose files have its inode numbers (M10).
-old_mount 1 lost && hold lost mount "$W/lost/logs" && goes_on_with lost &&
-	old_mount 2 forgotten && hold forgotten mount "$W/forgotten/logs" && goes_on_with forgotten
+old_mount 1 lost && hold lost mount "$W/lost/logs" && users=($!) && goes_on_with lost &&
+	old_mount 2 forgotten && hold forgotten mount "$W/forgotten/logs" && users+=($!) && goes_on_with forgotten
 ok "programs have files open on its mounts" $?
 stop 1 2 3
 programs[1]=$B programs[2]=$B
@@ -66,6 +66,9 @@ ok "after a stop of all nodes, a majority has all features" $?
 too_old='this program is of a release before 0.25.0'
 wait_until 60 gets_eio forgotten && grep -q "is refused: $too_old" "$W"/n[12]/log
 ok "the forgotten mount is refused, and its node says why" $?
+kill "${users[@]}" && wait "${users[@]}"
+umount "$W/lost" "$W/forgotten"
+ok "such mounts can be unmounted" $?
 fails_as 1 "$too_old" old_rfs 1 mkdir /old && fails_as 1 "$too_old" far_rfs "$earlier/build" mkdir /old &&
 	finds_no_file rfs 1 stat /old
 ok "an old command is told to upgrade, also on another host" $?
