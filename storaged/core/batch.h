@@ -34,8 +34,8 @@
 
 #define BATCH_HEAD_BYTES 20u
 
-/* Values for the field `seq` of a command inside a batch. Mounts before 0.16
- * use FENCED for a change that relies on file locks of their session. If the
+/* Values for the field `seq` of a command inside a batch. Logs before 0.16
+ * have FENCED for a change that relies on file locks of their session. If the
  * cluster has taken the delegation away by force, such a change is accepted
  * only from that same session. */
 #define BATCH_SEQ_PLAIN	 1u

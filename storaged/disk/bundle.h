@@ -51,8 +51,7 @@ struct bundle_plan {
 };
 
 /* Returns the layout for a new bundle file that begins with this chunk.
- * may_be_wide allows the layout with BUNDLE_WIDE_SLOTS, which release 0.13
- * cannot read. */
+ * may_be_wide allows the layout with BUNDLE_WIDE_SLOTS. */
 struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
 				   bool may_be_wide);
 

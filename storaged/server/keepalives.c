@@ -2,28 +2,39 @@
 #include "storaged/server/keepalives.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "common/units.h"
+#include "proto/request_fields.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/session_record.h"
 #include "storaged/disk/state.h"
-#include "storaged/time/pacer.h"
 
 /* A mount pauses longer than this between two lists of orphans. */
 #define NEXT_PAGE_NS NS_PER_SEC
+/* Clients renew at the same instants (session_lease_align()), so this wait
+ * collects them all. It must stay well below 667 ms, after which a remote
+ * client takes its renewal to another node. */
+#define WAIT_NS (275 * NS_PER_MS)
 
 struct group {
 	const struct keepalives_deps *deps;
-	int64_t due_raw_ns;
 	uint32_t count;
 	struct request *requests[COMMAND_KEEPALIVES_MAX];
 };
 
 struct keepalives {
 	struct keepalives_deps deps;
-	struct pacer pacer;
+	/* The session of the latest keep-alive, and the raw time until which
+	 * its next one is expected. */
+	uint64_t last_session;
+	int64_t last_until_raw_ns;
+	/* The raw time until which keep-alives of other sessions are expected.
+	 */
+	int64_t others_until_raw_ns;
 	struct ev_timer timer;
 	struct group *waiting; /* or NULL */
 };
@@ -119,8 +130,9 @@ static bool may_wait(struct request *request, int64_t now_ns)
 	       now_ns - last_ns >= NEXT_PAGE_NS;
 }
 
-static int64_t wait_ns_of(struct keepalives *keepalives, uint64_t number,
-			  int64_t now_ns)
+/* False: the session is alone on this node, or too close to its timeout. */
+static bool expects_others(struct keepalives *keepalives, uint64_t number,
+			   int64_t now_ns)
 {
 	const struct keepalives_deps *deps = &keepalives->deps;
 	struct query_state state;
@@ -128,22 +140,28 @@ static int64_t wait_ns_of(struct keepalives *keepalives, uint64_t number,
 	struct kv kv;
 
 	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
-		return 0;
+		return false;
 	const bool is_known =
 		query_state(&kv, &state) == RFS_ERR_OK &&
 		sessions_load(&kv, number, &session) == RFS_ERR_OK;
 
 	state_end_read(deps->state, &kv);
-	if (!is_known)
-		return 0;
-	return pacer_wait_ns(&keepalives->pacer, number, session.lease_ns,
-			     runtime_log_now_ns(deps->rt, state.ts_ns) -
-				     session.renewed_ts_ns,
-			     now_ns);
+	if (!is_known ||
+	    session.lease_ns < REQUEST_SESSION_MIN_MS * NS_PER_MS ||
+	    runtime_log_now_ns(deps->rt, state.ts_ns) - session.renewed_ts_ns >
+		    session.lease_ns / 2)
+		return false;
+	if (number != keepalives->last_session)
+		keepalives->others_until_raw_ns =
+			MAX(keepalives->others_until_raw_ns,
+			    keepalives->last_until_raw_ns);
+	keepalives->last_session = number;
+	keepalives->last_until_raw_ns =
+		units_add_sat(now_ns, session.lease_ns / 2);
+	return now_ns < keepalives->others_until_raw_ns;
 }
 
-static void join_group(struct keepalives *keepalives, struct request *request,
-		       int64_t wait_ns, int64_t now_ns)
+static void join_group(struct keepalives *keepalives, struct request *request)
 {
 	struct group *group = keepalives->waiting;
 
@@ -151,16 +169,12 @@ static void join_group(struct keepalives *keepalives, struct request *request,
 		group = keepalives->waiting = calloc(1, sizeof(*group));
 		CHECK(group != NULL);
 		group->deps = &keepalives->deps;
-		group->due_raw_ns = INT64_MAX;
-	}
-	group->requests[group->count++] = request;
-	if (group->count == COMMAND_KEEPALIVES_MAX) {
-		keepalives_flush(keepalives);
-	} else if (now_ns + wait_ns < group->due_raw_ns) {
-		group->due_raw_ns = now_ns + wait_ns;
-		keepalives->timer.repeat = (double)wait_ns / NS_PER_SEC;
+		keepalives->timer.repeat = (double)WAIT_NS / NS_PER_SEC;
 		ev_timer_again(keepalives->deps.rt->loop, &keepalives->timer);
 	}
+	group->requests[group->count++] = request;
+	if (group->count == COMMAND_KEEPALIVES_MAX)
+		keepalives_flush(keepalives);
 }
 
 bool keepalives_take(struct keepalives *keepalives, struct request *request)
@@ -171,16 +185,13 @@ bool keepalives_take(struct keepalives *keepalives, struct request *request)
 	    command->op != COMMAND_SETTLE)
 		return false;
 	const int64_t now_ns = clock_raw_ns();
-	const int64_t wait_ns =
-		may_wait(request, now_ns)
-			? wait_ns_of(keepalives, command->session, now_ns)
-			: 0;
 
-	if (wait_ns == 0)
+	if (!may_wait(request, now_ns) ||
+	    !expects_others(keepalives, command->session, now_ns))
 		return false;
 	/* The other changes of its user must not wait with it. */
 	fair_queue_end(request->client->fair_queue, &request->turn, now_ns);
-	join_group(keepalives, request, wait_ns, now_ns);
+	join_group(keepalives, request);
 	return true;
 }
 

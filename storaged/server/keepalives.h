@@ -2,9 +2,9 @@
  *
  * A keep-alive is a command that even an idle mount sends. It renews the
  * mount's session, or reports which removed files the mount has open. A
- * keep-alive waits briefly for those of other clients (time/pacer.h). The node
- * renews only sessions whose clients have asked, and answers only after the
- * entry is applied (rule F41).
+ * keep-alive waits briefly for those of other clients. The node renews only
+ * sessions whose clients have asked, and answers only after the entry is
+ * applied (rule F41).
  */
 #ifndef RAFTFS_STORAGED_SERVER_KEEPALIVES_H
 #define RAFTFS_STORAGED_SERVER_KEEPALIVES_H

@@ -288,7 +288,7 @@ static void tell_if_shared(const struct config *config)
 
 /* --- the cluster --- */
 
-/* Mounts of releases before 0.15 have no mark. */
+/* A mount may have been unable to leave its mark. */
 static bool uses_host(const struct mounts_entry *mount,
 		      const struct config *config)
 {

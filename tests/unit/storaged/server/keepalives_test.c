@@ -28,7 +28,7 @@ static DistributedFs__FileRequest *request_of(DistributedFs__FileOp op,
 	return &request;
 }
 
-/* The trio's own session becomes the pacer. */
+/* After the renewal of the trio's own session, no other one is alone. */
 static int set_up(void **state)
 {
 	struct trio *trio = *state = trio_new(1);
