@@ -166,18 +166,8 @@ static void a_follower_waits_for_the_announced_interval(void **state)
 			 1200 * MS);
 }
 
-static void an_earlier_release_gets_the_interval_it_expects(void **state)
-{
-	cluster_earlier(*state, 3);
-	move_to(*state, WAN_NS);
-	cluster_blur(*state, 2, WAN_NS / 2); /* as narrow as it can be */
-	run(*state, NS_PER_SEC);
-	expect(*state, 25 * MS, RAFT_HEARTBEAT_UNTOLD);
-}
-
 static void a_node_that_is_down_counts_again_with_its_answer(void **state)
 {
-	cluster_earlier(*state, 3);
 	cluster_crash(*state, 3);
 	move_to(*state, WAN_NS);
 	expect(*state, 600 * MS, RAFT_HEARTBEAT_NETWORK);
@@ -185,7 +175,7 @@ static void a_node_that_is_down_counts_again_with_its_answer(void **state)
 	while (cluster_view(*state, 3).leader != 1)
 		cluster_run(*state, MS);
 	cluster_run(*state, WAN_NS / 2 + MS);
-	assert_int_equal(cluster_view(*state, 1).heartbeat_ns, 25 * MS);
+	assert_int_equal(cluster_view(*state, 1).heartbeat_ns, 20 * MS);
 }
 
 static void fail_over_takes_two_timeouts_at_most(void **state)
@@ -233,7 +223,6 @@ int main(void)
 		TEST(long_round_trips_make_heartbeats_rare),
 		TEST(rare_heartbeats_leave_no_long_timeout_behind),
 		TEST(a_follower_waits_for_the_announced_interval),
-		TEST(an_earlier_release_gets_the_interval_it_expects),
 		TEST(a_node_that_is_down_counts_again_with_its_answer),
 		TEST(fail_over_takes_two_timeouts_at_most),
 		cmocka_unit_test_teardown(rare_answers_make_no_reader_absent,

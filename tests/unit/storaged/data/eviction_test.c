@@ -615,7 +615,7 @@ static void a_peer_is_asked_only_when_the_progress_ends(void **state)
 	take_turn(f);
 }
 
-/* The peer answers as an earlier release does. */
+/* The peer passes the answer of the wrong bucket on. */
 static void a_wrong_bucket_proves_no_loss(void **state)
 {
 	struct fixture *f = *state;
