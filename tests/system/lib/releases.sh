@@ -41,6 +41,7 @@ earlier_world() {
 	world 3
 	extra_conf+=$'\n'"client far { $("$B/raftfs" keygen "$W/far.key" | grep 'key *=') allow = rw:/ squash = none }"
 	for n in 1 2 3; do
+		# shellcheck disable=SC2004,SC2034 # an associative array of lib.sh
 		programs[$n]=$earlier/build
 		node_conf $n >"$W/n$n/raftfs.conf"
 	done
