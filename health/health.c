@@ -624,8 +624,10 @@ static void check_release(struct findings *found,
 	SAY(fault->fault,
 	    "%s: refused: release %s is too old for cluster version %u", name,
 	    raft->release, newest->cluster_version);
-	SAY(fault->next, "upgrade %s to release %s or later", name,
-	    newest->needed_release);
+	SAY(fault->next,
+	    "stop all nodes that are too old, then upgrade %s to release %s or "
+	    "later; see UPGRADES in raftfs(7)",
+	    name, newest->needed_release);
 }
 
 /* Causes come before their consequences, and other notices last. */

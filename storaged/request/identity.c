@@ -12,6 +12,7 @@
 #include "proto/holders.pb-c.h"
 #include "proto/refusals.h"
 #include "storaged/core/session/profiles.h"
+#include "storaged/disk/state.h"
 
 void identity_of_socket(struct client *client, int fd)
 {
@@ -32,43 +33,68 @@ static enum client_release judge_name(const char *release)
 		       : CLIENT_RELEASE_ADMITTED;
 }
 
-/* A request of the previous release names that release only in its note, when
- * it opens or renews a session. Older clients do the same, or send no note. The
- * answer that opens a session names the cluster. A client that then names its
- * session without that cluster is too old to notice another one (M10). */
+static enum client_release judge_note(struct bytes note)
+{
+	DistributedFs__ClientInfo *said = distributed_fs__client_info__unpack(
+		NULL, note.bytes, note.data);
+	const enum client_release verdict =
+		judge_name(said != NULL ? said->release : "");
+
+	distributed_fs__client_info__free_unpacked(said, NULL);
+	return verdict;
+}
+
+/* A state that is behind the client may lack the renewal by which an upgraded
+ * mount has replaced its note. A volume driver closes sessions of others. */
 static enum client_release
-judge_release(const DistributedFs__FileRequest *asked)
+judge_session(const DistributedFs__FileRequest *asked, struct state *state)
+{
+	enum client_release verdict = CLIENT_RELEASE_UNKNOWN;
+	struct profile profile;
+	struct kv kv;
+
+	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION ||
+	    asked->seen_index > state_applied(state) ||
+	    state_begin_read(state, &kv) != RFS_ERR_OK)
+		return verdict;
+	if (profiles_find(&kv, asked->session, &profile) &&
+	    profile.client.bytes > 0)
+		verdict = judge_note(profile.client);
+	state_end_read(state, &kv);
+	return verdict;
+}
+
+/* The previous release names itself only in the note with which it opens or
+ * renews a session. Older clients do the same, or send no note. The answer that
+ * opens a session names the cluster. A client that then names its session
+ * without that cluster is too old to notice another one (M10). */
+static enum client_release
+judge_release(const DistributedFs__FileRequest *asked, struct state *state)
 {
 	const bool opens =
 		asked->op == DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION;
 	const bool renews =
 		asked->op == DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION;
-
-	if (asked->release[0] != '\0')
-		return judge_name(asked->release);
-	if (opens || (renews && asked->note.len > 0)) {
-		DistributedFs__ClientInfo *said =
-			distributed_fs__client_info__unpack(
-				NULL, asked->note.len, asked->note.data);
-		const enum client_release verdict =
-			judge_name(said != NULL ? said->release : "");
-
-		distributed_fs__client_info__free_unpacked(said, NULL);
-		return verdict;
-	}
 	const bool names_cluster =
 		asked->lineage != 0 || asked->seen_index != 0;
 
-	return asked->session != 0 && !names_cluster ? CLIENT_RELEASE_TOO_OLD
-						     : CLIENT_RELEASE_UNKNOWN;
+	if (asked->release[0] != '\0')
+		return judge_name(asked->release);
+	if (opens || (renews && asked->note.len > 0))
+		return judge_note(
+			(struct bytes){asked->note.data, asked->note.len});
+	if (asked->session == 0)
+		return CLIENT_RELEASE_UNKNOWN;
+	return names_cluster ? judge_session(asked, state)
+			     : CLIENT_RELEASE_TOO_OLD;
 }
 
-bool identity_admit_release(struct request *request)
+bool identity_admit_release(struct request *request, struct state *state)
 {
 	struct client *client = request->client;
 
 	if (client->release == CLIENT_RELEASE_UNKNOWN) {
-		client->release = judge_release(request->message);
+		client->release = judge_release(request->message, state);
 		if (client->release == CLIENT_RELEASE_TOO_OLD)
 			log_warn("%s (%s) is refused: %s",
 				 client->program[0] != '\0' ? client->program

@@ -6,14 +6,18 @@
 
 #include "storaged/request/request.h"
 
+struct state;
+
 /* Fills in what the peer credentials of the unix socket `fd` show about the
  * client's process. */
 void identity_of_socket(struct client *client, int fd);
 
 /* Refuses the request, and returns false, if its client is of a release before
  * RAFTFS_OLDEST_PEER. The first request that shows the release decides for the
- * whole connection. A client that only reads may never show its release. */
-RFS_MUST_USE bool identity_admit_release(struct request *request);
+ * whole connection. A client without a session may never show its release. Call
+ * it after foreign_check(). */
+RFS_MUST_USE bool identity_admit_release(struct request *request,
+					 struct state *state);
 
 /* For a request that opens or renews a session: adds a description of the
  * client to the log command, unless the state already has it for this session.

@@ -220,6 +220,8 @@ void serve_admitted(struct request *request)
 	const DistributedFs__FileRequest *message = request->message;
 	struct client *client = request->client;
 
+	if (!identity_admit_release(request, client->serve->deps.state))
+		return;
 	if (message->session != 0)
 		client->session = message->session;
 	if (message->fails_over && !client->fails_over &&
@@ -263,8 +265,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	if (client->requests > REQUESTS_MAX)
 		request_fail(request, RFS_ERR_BUSY,
 			     "too many requests at a time from one client");
-	else if (identity_admit_release(request) &&
-		 admission_request(&client->serve->admission, request))
+	else if (admission_request(&client->serve->admission, request))
 		foreign_check(client->serve->deps.foreign, request);
 }
 

@@ -17,7 +17,8 @@ OF_CLIENT = {
     'm10-stops-beside-own-nodes': (CLIENT, '!has_others ||', '!has_others || true ||'),
 }
 OF_OLD_CLIENT = {
-    'm10-session-without-cluster': (IDENTITY, 'asked->session != 0 && !names_cluster', 'false && !names_cluster'),
+    'm10-session-without-cluster': (IDENTITY, 'return names_cluster ?', 'return names_cluster || true ?'),
+    'old-session-goes-on': (IDENTITY, 'profile.client.bytes > 0)', 'false)'),
     'old-client-opens-session': (IDENTITY, 'if (opens || (renews', 'if ((false && opens) || (renews'),
     'old-client-renews-session': (IDENTITY, '(renews && asked->note.len > 0)', '(renews && false)'),
 }

@@ -54,7 +54,7 @@ stop 1 2 3
 programs[1]=$B programs[2]=$B
 mkdir "$W/aside" && mv "$W/n1/"{data,raftfs.conf} "$W/aside" && mkdir "$W/n1/data" &&
 	FOUNDERS=1 node_conf 1 >"$W/n1/raftfs.conf" && start 1 && wait_until 60 serving 1 && make_theses 1 &&
-	wait_until 60 gets_eio lost && theses_are_sound 1
+	gets_eio lost && theses_are_sound 1
 ok "an old mount changes nothing in another cluster" $?
 stop 1 && rm -r "$W/n1/data" && mv "$W/aside"/* "$W/n1"
 
@@ -64,8 +64,13 @@ wait_until 60 serving 1 2 && rfs 1 quota set user=1000 bytes=1GiB && rfs 2 lock 
 	rfs 1 snapshot window default && says 'cluster version 31'
 ok "after a stop of all nodes, a majority has all features" $?
 too_old='this program is of a release before 0.25.0'
-wait_until 60 gets_eio forgotten && grep -q "is refused: $too_old" "$W"/n[12]/log
+gets_eio forgotten && grep -q "is refused: $too_old" "$W"/n[12]/log
 ok "the forgotten mount is refused, and its node says why" $?
+if grep -rq --include=mountctl.h MOUNTCTL_REVIVE "$earlier/client"; then
+	# The mount stops as a whole at its next renewal.
+	wait_until 60 fails_as 1 'too old.*unmount and mount again' "$B/raftfs-mount" -o remount "$W/forgotten"
+	ok "a remount does not claim to repair it" $?
+fi
 kill "${users[@]}" && wait "${users[@]}"
 umount "$W/lost" "$W/forgotten"
 ok "such mounts can be unmounted" $?

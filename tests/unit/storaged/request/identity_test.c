@@ -17,24 +17,10 @@ static uint64_t seen_index, seen_term;
 static int64_t seen_stamp_ns;
 
 /* The session stays, and the next request makes a new connection. */
-static int set_up(void **state)
+static void reconnect(void)
 {
-	(void)state;
-	trio = trio_new(1);
-	seen_index = trio->reply->seen_index;
-	seen_term = trio->reply->seen_term;
-	seen_stamp_ns = trio->reply->seen_stamp_ns;
 	conn_close(trio->nodes[0].client);
 	trio->nodes[0].client = NULL;
-	trio->hides_release = true;
-	return 0;
-}
-
-static int tear_down(void **state)
-{
-	(void)state;
-	trio_free(trio);
-	return 0;
 }
 
 static DistributedFs__FileRequest request_for(DistributedFs__FileOp op)
@@ -72,6 +58,28 @@ static enum rfs_err ask_with_note(DistributedFs__FileRequest request,
 	request.note = (ProtobufCBinaryData){
 		distributed_fs__client_info__pack(&info, note), note};
 	return ask(request);
+}
+
+static int set_up(void **state)
+{
+	(void)state;
+	trio = trio_new(1);
+	seen_index = trio->reply->seen_index;
+	seen_term = trio->reply->seen_term;
+	seen_stamp_ns = trio->reply->seen_stamp_ns;
+	trio->hides_release = true;
+	assert_int_equal(ask_with_note(in_session(OP(RENEW_SESSION)),
+				       RAFTFS_OLDEST_PEER),
+			 RFS_ERR_OK);
+	reconnect();
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	trio_free(trio);
+	return 0;
 }
 
 static void assert_stays_refused(void)
@@ -117,6 +125,20 @@ static void an_older_mount_is_stopped_at_its_renewal(void **state)
 	assert_stays_refused();
 }
 
+static void an_older_mount_changes_nothing_before_its_renewal(void **state)
+{
+	DistributedFs__FileRequest renew = in_session(OP(RENEW_SESSION));
+
+	(void)state;
+	renew.release = RAFTFS_VERSION; /* as if an older node had served it */
+	assert_int_equal(ask_with_note(renew, TOO_OLD), RFS_ERR_OK);
+	reconnect();
+	assert_int_equal(ask(in_session(OP(GETATTR))), RFS_ERR_NOT_OWNER);
+	assert_stays_refused();
+	reconnect();
+	assert_int_equal(ask(in_session(OP(CLOSE_SESSION))), RFS_ERR_OK);
+}
+
 /* The number may be that of a session of this cluster by chance. */
 static void a_session_without_its_cluster_changes_nothing(void **state)
 {
@@ -149,6 +171,7 @@ int main(void)
 		TEST(an_older_client_gets_no_session),
 		TEST(a_client_without_a_note_gets_no_session),
 		TEST(an_older_mount_is_stopped_at_its_renewal),
+		TEST(an_older_mount_changes_nothing_before_its_renewal),
 		TEST(a_session_without_its_cluster_changes_nothing),
 		TEST(a_request_can_name_an_older_release),
 	};
