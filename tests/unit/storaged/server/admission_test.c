@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/units.h"
+#include "common/version.h"
 #include "proto/address.h"
 #include "proto/sockets.h"
 #include "storaged/server/admission.h"
@@ -76,9 +77,11 @@ static void send_request(int fd, const DistributedFs__FileRequest *request)
 	uint8_t image[FRAME_HEAD_BYTES + 1024];
 	struct frame_head head = {.type = FRAME_FILES_REQUEST,
 				  .version = FRAME_VERSION};
+	DistributedFs__FileRequest named = *request;
 
+	named.release = RAFTFS_VERSION;
 	head.body_bytes = (uint32_t)protobuf_c_message_pack(
-		&request->base, image + FRAME_HEAD_BYTES);
+		&named.base, image + FRAME_HEAD_BYTES);
 	frame_head_encode(&head, image);
 	send_all(fd, image, FRAME_HEAD_BYTES + head.body_bytes);
 }
