@@ -158,17 +158,20 @@ static bool take_text(const char *value, char *field, size_t bytes)
 static bool take_options(const char *value, char options[VOLUME_OPTIONS_BYTES])
 {
 	char copy[VOLUME_OPTIONS_BYTES];
-	char *next = copy;
 	size_t used = 0;
 
 	if (!take_text(value, copy, sizeof(copy)))
 		return false;
 	options[0] = '\0';
-	for (const char *option; (option = strsep(&next, ",")) != NULL;)
+	for (char *option = copy, *next; option != NULL; option = next) {
+		next = strchr(option, ',');
+		if (next != NULL)
+			*next++ = '\0';
 		if (strcmp(option, "attr_writeback") != 0)
 			used += (size_t)snprintf(
 				options + used, VOLUME_OPTIONS_BYTES - used,
 				"%s%s", used > 0 ? "," : "", option);
+	}
 	return true;
 }
 
