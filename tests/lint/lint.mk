@@ -7,7 +7,7 @@ lint: deps-lint
 	@B=$B bash tests/runner/check.sh lint
 STAMPS = $(MAKE) --no-print-directory --silent --keep-going -j$(shell nproc)
 
-# The slow ones read only what differs from the last release, and the files that include it.
+# The slow ones read only what differs from the baseline, and the files that include it.
 # LINT_FILES names others, by patterns of make: % is the whole tree.
 to_lint = $(if $(LINT_FILES),$(filter $(LINT_FILES),$(1)),$(shell python3 tests/runner/changes.py $(1))$(if \
 	$(filter-out 0,$(.SHELLSTATUS)),$(error cannot tell which files have changed)))

@@ -33,7 +33,7 @@ class Job:
     needs: tuple[str, ...] = ()
     # The target of make that installs its Debian packages.
     packages: str = "deps-system"
-    # CI also runs the job while a file differs from the last release whose path begins so.
+    # CI also runs the job while a file differs from the baseline whose path begins so.
     returns_with: tuple[str, ...] = ()
     # A rough duration. A campaign uses it until it has measured the job.
     seconds: int = 60

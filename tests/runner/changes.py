@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The files that differ from the last release, which is the last line of tests/releases.txt.
+"""The files that differ from the baseline, the commit that tests/baseline.txt names.
 
     python3 tests/runner/changes.py FILE...
 
 Prints each FILE that a linter must read again. That is a C source or shell script that differs,
-that includes a file that differs, or whose linter has other settings. Without the release's
+that includes a file that differs, or whose linter has other settings. Without the baseline's
 commit, it is every FILE. Run it at the top of the tree.
 """
 import functools
@@ -29,6 +29,10 @@ def releases() -> list[str]:
     return re.findall(r"^\w+", pathlib.Path("tests/releases.txt").read_text("utf-8"), re.M)
 
 
+def baseline() -> str:
+    return str(re.findall(r"^\w+", pathlib.Path("tests/baseline.txt").read_text("utf-8"), re.M)[-1])
+
+
 def git(*arguments: str) -> bytes | None:
     """The output, or None if git fails or is missing."""
     try:
@@ -38,8 +42,8 @@ def git(*arguments: str) -> bytes | None:
 
 
 def changed_files() -> set[str] | None:
-    """Uncommitted, new and removed files count too. None if git does not know the release."""
-    tracked = git("diff", "-z", "--name-only", "--no-renames", "--relative", releases()[-1], "--")
+    """Uncommitted, new and removed files count too. None if git does not know the baseline."""
+    tracked = git("diff", "-z", "--name-only", "--no-renames", "--relative", baseline(), "--")
     untracked = git("ls-files", "-z", "--others", "--exclude-standard")
     if tracked is None or untracked is None:
         return None
@@ -49,7 +53,7 @@ def changed_files() -> set[str] | None:
 def without_new_version(changed: set[str]) -> set[str]:
     """Leave out the files that only announce a new version, because each release changes them."""
     def released(path: str) -> bytes:
-        return git("show", f"{releases()[-1]}:./{path}") or b""
+        return git("show", f"{baseline()}:./{path}") or b""
 
     if VERSION_FILE not in changed:
         return changed

@@ -42,7 +42,7 @@ class Changes(unittest.TestCase):
             self.add(name, text)
         self.git('init')
         self.commit()
-        self.add('tests/releases.txt', f'# oldest first\n0000000\told\n{self.git("rev-parse", "HEAD")}\tlast\n')
+        self.add('tests/baseline.txt', f'# a comment\n{self.git("rev-parse", "HEAD")}\n')
         self.commit()
 
     def add(self, name, text='\n'):
@@ -78,8 +78,8 @@ class Changes(unittest.TestCase):
         os.remove('a/deep.h')
         self.assertEqual(self.linted(), ['a/user.c'])
 
-    def test_without_the_release_everything_is_linted(self):
-        self.add('tests/releases.txt', '1234567\tunknown\n')
+    def test_without_the_baseline_everything_is_linted(self):
+        self.add('tests/baseline.txt', '1234567\n')
         self.assertEqual(self.linted(), LINTED)
         shutil.rmtree('.git')
         self.assertEqual(self.linted(), LINTED)
@@ -88,7 +88,7 @@ class Changes(unittest.TestCase):
         for name in ('contrib/install.mk', 'contrib/pod.yaml'):
             pathlib.Path(name).write_text(TREE[name].replace('1.2.3', '1.2.4'), 'utf-8')
         self.add('debian/changelog')
-        self.assertEqual(changes.without_new_version(changes.changed_files()), {'tests/releases.txt'})
+        self.assertEqual(changes.without_new_version(changes.changed_files()), {'tests/baseline.txt'})
         self.add('contrib/pod.yaml')
         self.assertIn('contrib/pod.yaml', changes.without_new_version(changes.changed_files()))
 

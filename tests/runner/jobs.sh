@@ -238,7 +238,7 @@ verdict() {
 	report_dearest
 	[ -z "$allowed_minutes" ] || ((SECONDS <= allowed_minutes * 60)) ||
 		echo "WARNING: this tier took $(((SECONDS + 59) / 60)) minutes, but may take only $allowed_minutes." \
-			"Add the last release to tests/releases.txt, or move a dear job to a later tier."
+			"Name a later commit in tests/baseline.txt, or move a dear job to a later tier."
 	[ ! -e "$results/repeated" ] || cat "$results/repeated"
 	! has_failed '*' || cat "$results"/*.blame
 	awk '{ passed += $1; failed += $2; skipped += $3 }

@@ -73,7 +73,7 @@ def commands(jobs: list[Job]) -> Iterator[tuple[str, str]]:
 def changed_files() -> set[str]:
     changed = changes.changed_files()
     if changed is None:
-        print(f"== this tree lacks the release {changes.releases()[-1]}: all files are linted, "
+        print(f"== this tree lacks the baseline {changes.baseline()}: all files are linted, "
               "and no job returns from a later tier", file=sys.stderr)
     return changes.without_new_version(changed or set())
 

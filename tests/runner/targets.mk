@@ -4,7 +4,7 @@ help:
 	@echo 'make                build everything under $B/; `make deps` installs what that needs'
 	@echo 'make run            three nodes on loopback, with a tour (ONCE=1: then stop them)'
 	@echo 'make check          unit tests, a short simulation, and real clusters and mounts'
-	@echo 'make lint           all linters, on what differs from the last release'
+	@echo 'make lint           all linters, on what differs from the baseline'
 	@echo 'make format         format new C files'
 	@echo 'make check-release  the checks of CI, and then a sample of each other kind; it resumes'
 	@echo 'make campaign       all remaining checks and new seeds, for MINUTES=N'
