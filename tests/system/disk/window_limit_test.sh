@@ -33,8 +33,9 @@ rfs 2 ls --at "$thinned" / 2>&1 >/dev/null | grep -E 'lacks the changes of the l
 ok "a read at a time that has lost its moment says how much it lacks" $?
 
 has_free() { (($(free_mib) >= $1)); } # MiB
-holds() { (($(window bytes) >> 20 >= $1)); }
-is_empty() { ! holds 1; }
+# Beside a snapshot, the figure is an estimate that may be a few bytes too low until the next count. So round it.
+holds() { ((($(window bytes) + (1 << 19)) >> 20 >= $1)); } # MiB
+is_empty() { (($(window bytes) < 1 << 20)); }
 
 write image 42 && rfs 1 snapshot forget --yes >/dev/null && cp -r "$W/folder" "$W/m/" && sleep 1.1 && before=$(now) &&
 	rm -r "$W/m/folder" && write image 42 && sleep 3 && holds 42 &&
