@@ -23,7 +23,8 @@ attach() { # options
 }
 mount_pid() { pgrep -nf "^[^ ]*raftfs-mount -f .* $m\$"; }
 stands_still() { grep -q 'State:.T' "/proc/$1/status"; }
-session() { rfs 1 sessions | awk -v path="$m" '{ for (i = 2; i <= NF; i++) if ($i == path) print $1 }'; }
+# The session of an earlier mount stays if that mount could not close it.
+session() { rfs 1 sessions | awk -v path="$m" '{ for (i = 2; i <= NF; i++) if ($i == path) last = $1 } END { print last }'; }
 fence() { rfs 1 sessions end --force "$(session)" >/dev/null && heal; }
 find_saved() { saved=$(sed -n 's/.*unsent files are saved in \([^;]*\).*/\1/p' "$W/log" | tail -n 1) && [ -n "$saved" ]; }
 is_new_saved() { find_saved && [ "$saved" != "$1" ]; }
