@@ -17,7 +17,7 @@
 
 struct request;
 
-/* What the node knows of a client's release. Only UNKNOWN changes. */
+/* The node's verdict on a client's release. Only UNKNOWN can still change. */
 enum client_release {
 	CLIENT_RELEASE_UNKNOWN,
 	CLIENT_RELEASE_ADMITTED,
