@@ -52,9 +52,17 @@ there "$B/raftfs-mount" "$W/far.conf" "$P/heir" && has_session "$P/heir" && halt
 mkdir "$M/desk" && mount --bind "$M/desk" "$P/bound" && burst "$M/desk" && mkdir "$M/desk/"{gone,moved,old} &&
 	echo short >"$M/desk/file" && echo inside >"$M/desk/moved/file" && sync "$M" || exit
 exec 5<"$M/desk/gone" 6<"$M/desk/old"
-cut 1 2
-mkdir "$M/desk/lost" && exec 7<"$M/desk/lost" && echo longer and lost >>"$M/desk/file" && rmdir "$M/desk/gone" &&
-	mv "$M/desk/moved" "$M/desk/renamed" && mkdir "$M/desk/new" && mv -T "$M/desk/new" "$M/desk/old"
+# The hold lasts only 2 s without the cluster, so the program for the changes starts before the cut.
+coproc changer {
+	cd "$M/desk" && python3 -uc 'import os
+print(); input()
+os.mkdir("lost"); lost = os.open("lost", os.O_RDONLY)
+with open("file", "a") as file: file.write("longer and lost\n")
+os.rmdir("gone"); os.rename("moved", "renamed"); os.mkdir("new"); os.rename("new", "old")
+print(f"/proc/{os.getpid()}/fd/{lost}"); input()'
+}
+read -ru "${changer[0]}" && cut 1 2 && echo >&"${changer[1]}" && read -ru "${changer[0]}" lost && exec 7<"$lost" &&
+	echo >&"${changer[1]}"
 ok "a mount that is cut off accepts changes" $?
 refuses 'stays stopped: cannot reach the cluster' mount -o remount "$P/heir" && is_stopped "$P/heir" &&
 	there umount "$P/heir" 2>/dev/null
