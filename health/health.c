@@ -478,11 +478,20 @@ static void summarize_tolerance(const struct findings *found)
 static void summarize_window(const struct findings *found)
 {
 	struct verdict *verdict = found->verdict;
-	char reach[SHOW_SPAN_BYTES];
+	const struct usage_summary sum = usage_summary_of(found->nodes);
+	char span[SHOW_SPAN_BYTES];
 
-	if (verdict->window_reach_ns >= 0 && found->leader != NULL)
-		tell(verdict, VERDICT_BACKUP, "; ", "window reaches back %s",
-		     show_span(verdict->window_reach_ns, reach));
+	if (verdict->window_reach_ns < 0 || found->leader == NULL)
+		return;
+	tell(verdict, VERDICT_BACKUP, "; ", "window reaches back %s",
+	     show_span(verdict->window_reach_ns, span));
+	if (sum.window_shortened == NULL)
+		return;
+	snprintf(verdict->window_shortened, sizeof(verdict->window_shortened),
+		 "%s", sum.window_shortened);
+	tell(verdict, VERDICT_BACKUP, ", ", "shortened %s ago because %s",
+	     show_span(MAX(0, sum.now_ns - sum.window_shortened_ns), span),
+	     sum.window_shortened);
 }
 
 /* The line names each code that is muted at present, once. */

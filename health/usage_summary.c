@@ -9,10 +9,15 @@
 
 #define HOUR_NS (3600 * NS_PER_SEC)
 
-/* Returns -1 while the window holds no past state. */
-static int64_t reach_of(const DistributedFs__TreeUsage *tree)
+static void take_window(struct usage_summary *sum,
+			const DistributedFs__TreeUsage *tree)
 {
-	return tree->window_oldest_ns != 0 ? tree->window_reach_ns : -1;
+	sum->window_reach_ns =
+		tree->window_oldest_ns != 0 ? tree->window_reach_ns : -1;
+	sum->window_shortened_ns = tree->window_shortened_ns;
+	sum->window_shortened = tree->window_shortened_ns != 0
+					? tree->window_shortened_cause
+					: NULL;
 }
 
 struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
@@ -40,7 +45,7 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
 		if (storage->tree_usage != NULL &&
 		    storage->applied_index >= tree_index) {
 			tree_index = storage->applied_index;
-			sum.window_reach_ns = reach_of(storage->tree_usage);
+			take_window(&sum, storage->tree_usage);
 		}
 		if (storage->schedules != NULL &&
 		    storage->applied_index >= schedules_index) {

@@ -15,6 +15,10 @@ struct usage_summary {
 	/* How far back in time the cluster keeps past states of the file tree;
 	 * -1 if it keeps no such history. */
 	int64_t window_reach_ns;
+	/* Why the window reaches back less far than it should, borrowed from
+	 * the nodes' answers; NULL if it has not been shortened. */
+	const char *window_shortened;
+	int64_t window_shortened_ns; /* cluster time of the last shortening */
 	/* The schedules in the newest state, borrowed from the nodes' answers;
 	 * NULL if they are unknown. */
 	const DistributedFs__Schedules *schedules;

@@ -210,6 +210,9 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 		json_int(json, "window_reach_ns", verdict->window_reach_ns);
 	else
 		json_text(json, "window_reach_ns", NULL);
+	json_text(json, "window_shortened",
+		  verdict->window_shortened[0] ? verdict->window_shortened
+					       : NULL);
 }
 
 void verdict_json(FILE *out, const struct verdict *verdict,

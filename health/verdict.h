@@ -65,6 +65,7 @@ struct verdict {
 	uint64_t client_count;
 	int64_t backup_age_ns;
 	int64_t window_reach_ns;
+	char window_shortened[VERDICT_TEXT_MAX]; /* "" if it has not been */
 	bool knows_room;
 	char fullest[CONFIG_NAME_MAX]; /* the data node with the least room */
 	/* The free bytes on the node `fullest`. On a remote client, the free

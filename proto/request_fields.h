@@ -137,6 +137,7 @@ request_need(const DistributedFs__FileRequest *request)
 struct request_window {
 	int64_t window_ns; /* 0 to keep no past states */
 	int64_t step_ns;
+	uint64_t limit_bytes; /* only for OP_LIMITED_WINDOW */
 };
 
 static inline void request_set_window(DistributedFs__FileRequest *request,
@@ -144,6 +145,7 @@ static inline void request_set_window(DistributedFs__FileRequest *request,
 {
 	request->length = (uint64_t)window.window_ns;
 	request->offset = (uint64_t)window.step_ns;
+	request->cookie = window.limit_bytes;
 }
 
 static inline struct request_window
@@ -152,6 +154,7 @@ request_window(const DistributedFs__FileRequest *request)
 	return (struct request_window){
 		.window_ns = (int64_t)request->length,
 		.step_ns = (int64_t)request->offset,
+		.limit_bytes = request->cookie,
 	};
 }
 

@@ -640,10 +640,11 @@ static void make_space(struct storaged *s)
 		.disk_full = &s->disk_full,
 	};
 	s->window_room = (struct window_room){
-		.space = &s->space,
+		.facts = {.space = &s->space,
+			  .chunk_gc = s->chunk_gc,
+			  .packs = s->packs,
+			  .bucket = s->objects.bucket},
 		.submit = s->submit,
-		.chunk_gc = s->chunk_gc,
-		.packs = s->packs,
 	};
 	s->undo_room = (struct undo_room){
 		.window = &s->window_room,
@@ -781,7 +782,7 @@ static bool make_usage(struct storaged *s)
 		.space = &s->space,
 		.dir_fd = state_dir_fd(s->state),
 	});
-	s->tree_usage = tree_usage_new(s->state);
+	s->tree_usage = tree_usage_new(s->state, &s->members);
 	return s->disk_usage && s->tree_usage;
 }
 

@@ -168,7 +168,7 @@ static const struct usage_command commands[] = {
 	{"snapshot",
 	 "[list [--long]] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
-	 "	       window [LENGTH [--step LENGTH] | default | off]\n"
+	 "	       window [default [LENGTH] [bytes=SIZE] | LENGTH | off]\n"
 	 "	       forget\n"
 	 "	       schedule [hourly=N] [daily=N] [weekly=N] [monthly=N] "
 	 "[yearly=N]\n"
@@ -187,7 +187,8 @@ static const struct usage_command commands[] = {
 	 "default\n"
 	 "--undo\tlist: show the undo points of restores instead\n"
 	 "--dry-run\trestore, remove, schedule, run: only print the changes\n"
-	 "window\tshow or set for how long every earlier tree is kept\n"
+	 "window\tshow or set for how long earlier trees are kept\n"
+	 "default\twindow: it gives way when room is short; a week by default\n"
 	 "forget\tempty the window now, after a secret was deleted\n"
 	 "schedule\tshow or set how many snapshots of each kind are kept\n"
 	 "run\tmake the snapshots that are due, as the timer does\n"
@@ -195,7 +196,7 @@ static const struct usage_command commands[] = {
 	 "default\n" OPTION_JSON,
 	 "raftfs snapshot create tuesday\n"
 	 "raftfs snapshot restore --to /photos.monday monday /photos\n"
-	 "raftfs snapshot window 24h\n"},
+	 "raftfs snapshot window default 30d\n"},
 	{"undelete", "[--all | --since TIME] [--dry-run] PATH...",
 	 "bring back deleted files; PATH may be on a mount",
 	 "--all\tall that was deleted there, not only the last deletion\n"
@@ -374,7 +375,7 @@ static const struct usage_command commands[] = {
 	 "make this host the first node of a new cluster, and start it",
 	 "--cluster ID\tthe cluster's name; a random one by default\n"
 	 OPTIONS_OF_DATA
-	 "--no-window\tdo not keep deleted and overwritten files for a day\n"
+	 "--no-window\tdo not keep deleted and overwritten files for a week\n"
 	 "--replace\tleave the earlier cluster; keep role, disks and options\n"
 	 "--force\tleave even if that cluster does not answer, or loses data\n" OPTIONS_OF_HOST,
 	 "raftfs init\n"
@@ -478,6 +479,7 @@ static const struct usage_command commands[] = {
 	 "raftfs keygen node.key\n"},
 	{"cluster",
 	 "up [--nodes N] [--witnesses N] [--dir D] [--base-port P]\n"
+	 "	          [--no-window]\n"
 	 "	       down|status [--dir D]\n"
 	 "	       kill NODE [DAEMON] | pause|resume|restart NODE "
 	 "[--dir D]\n"
@@ -494,7 +496,8 @@ static const struct usage_command commands[] = {
 	 "--nodes N\tup: how many nodes; 3 by default\n"
 	 "--witnesses N\tup: how many of them, the last ones, are witnesses\n"
 	 "--witness\tadd: the new node is a witness\n"
-	 "--base-port P\tup: the first port; 7100 by default\n" OPTION_JSON,
+	 "--base-port P\tup: the first port; 7100 by default\n"
+	 "--no-window\tup: do not keep deleted and overwritten files\n" OPTION_JSON,
 	 "raftfs cluster up --nodes 3 --dir /tmp/c\n"
 	 "raftfs cluster kill n1 --dir /tmp/c\n"
 	 "raftfs cluster down --dir /tmp/c\n"},

@@ -9,6 +9,7 @@
 #include "client/lib/convert.h"
 #include "client/lib/session.h"
 #include "client/lib/when.h"
+#include "common/pastino.h"
 #include "common/os/clock.h"
 #include "common/undo_point.h"
 #include "proto/request_fields.h"
@@ -308,16 +309,16 @@ enum rfs_err raftfs_snapshot_remove(struct raftfs *fs, const char *name)
 	return change(fs, DISTRIBUTED_FS__FILE_OP__OP_REMOVE_SNAPSHOT, name, 0);
 }
 
+#define PLAIN_STEPS_MAX 3000000 /* for OP_DEFAULT_WINDOW */
+
 static enum rfs_err change_window(struct raftfs *fs, DistributedFs__FileOp op,
-				  int64_t window_ns, int64_t step_ns)
+				  struct request_window window)
 {
 	struct call call;
 
 	call_init(&call, op);
 	call.mutation = true;
-	request_set_window(&call.request,
-			   (struct request_window){.window_ns = window_ns,
-						   .step_ns = step_ns});
+	request_set_window(&call.request, window);
 	enum rfs_err err = session_run(fs, &call);
 
 	if (err == RFS_ERR_RANGE)
@@ -331,17 +332,38 @@ enum rfs_err raftfs_set_window(struct raftfs *fs, int64_t window_ns,
 			       int64_t step_ns)
 {
 	return change_window(fs, DISTRIBUTED_FS__FILE_OP__OP_SET_WINDOW,
-			     window_ns, step_ns);
+			     (struct request_window){window_ns, step_ns, 0});
 }
 
+/* The plain request works at every version of the cluster. */
 enum rfs_err snapshot_window_set_default(struct raftfs *fs, int64_t window_ns,
-					 int64_t step_ns)
+					 int64_t step_ns, uint64_t limit_bytes)
 {
-	return change_window(fs, DISTRIBUTED_FS__FILE_OP__OP_DEFAULT_WINDOW,
-			     window_ns, step_ns);
+	const bool is_plain =
+		limit_bytes == 0 &&
+		(step_ns <= 0 || window_ns / step_ns <= PLAIN_STEPS_MAX);
+
+	return change_window(
+		fs,
+		is_plain ? DISTRIBUTED_FS__FILE_OP__OP_DEFAULT_WINDOW
+			 : DISTRIBUTED_FS__FILE_OP__OP_LIMITED_WINDOW,
+		(struct request_window){window_ns, step_ns, limit_bytes});
 }
 
 enum rfs_err snapshot_window_forget(struct raftfs *fs)
 {
-	return change_window(fs, DISTRIBUTED_FS__FILE_OP__OP_FORGET, 0, 0);
+	return change_window(fs, DISTRIBUTED_FS__FILE_OP__OP_FORGET,
+			     (struct request_window){0});
+}
+
+void snapshot_window_pin(struct raftfs *fs, uint64_t ino, bool keeps_later)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_PIN_WINDOW);
+	call.mutation = true;
+	call.request.offset = pastino_tag(ino);
+	call.request.flags = keeps_later;
+	(void)!session_run(fs, &call);
+	call_fini(&call);
 }

@@ -31,7 +31,7 @@ RFS_MUST_USE enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
 					    struct snapshot_list *list);
 void snapshot_list_free(struct snapshot_list *list);
 
-#define SNAPSHOT_DEFAULT_WINDOW_NS (INT64_C(24) * 3600 * 1000000000)
+#define SNAPSHOT_DEFAULT_WINDOW_NS (INT64_C(7) * 24 * 3600 * 1000000000)
 /* By default, the cluster keeps one earlier state of the tree per this
  * interval. The value ensures that a file which has existed for a second
  * appears in at least one kept state. That holds even with -o fast, where a
@@ -47,7 +47,7 @@ struct snapshot_window {
 	/* With is_default: the size of the file data that only the earlier
 	 * trees still need. */
 	uint64_t bytes;
-	uint64_t limit_bytes; /* the limit of `bytes`; 0 if unknown */
+	uint64_t limit_bytes; /* the limit of `bytes`; 0 if there is none */
 };
 
 /* Gets the period for which the cluster keeps earlier trees, and the space that
@@ -57,12 +57,19 @@ RFS_MUST_USE enum rfs_err snapshot_window_get(struct raftfs *fs,
 
 /* Sets for how long, and at which interval, the cluster keeps earlier trees.
  * Unlike raftfs_set_window(), it lets the cluster shorten that period when
- * writers need the space (snapshot_window.is_default). Returns NOTSUP if the
- * cluster's version is too old. That can also happen in a new cluster, until it
- * has raised its version. */
+ * room is short (snapshot_window.is_default), or when the earlier trees keep
+ * more than limit_bytes of file data. 0 is no limit. Returns NOTSUP if the
+ * cluster's version is too old for a limit, or for so many steps. */
 RFS_MUST_USE enum rfs_err snapshot_window_set_default(struct raftfs *fs,
 						      int64_t window_ns,
-						      int64_t step_ns);
+						      int64_t step_ns,
+						      uint64_t limit_bytes);
+
+/* Keeps the earlier tree that has the inode `ino`, until the session ends or
+ * this is called again. keeps_later adds all later trees; with `ino` 0 these
+ * are all trees. The cluster still drops them if a writer needs their room. A
+ * failure changes nothing but that risk, so it is not reported. */
+void snapshot_window_pin(struct raftfs *fs, uint64_t ino, bool keeps_later);
 
 /* Drops all earlier trees that the cluster has kept automatically, whether for
  * the default period or for a chosen one. The cluster goes on keeping new ones.

@@ -40,6 +40,7 @@ struct bucket {
 	uint64_t lost_count; /* of connections */
 	bool has_stopped;
 	int64_t progress_raw_ns;
+	int64_t full_raw_ns; /* of the last PUT that found no room, or 0 */
 	char fault[BUCKET_FAULT_BYTES];
 };
 
@@ -83,6 +84,24 @@ static enum rfs_err error_of_put(const char *reason)
 	if (is_refusal(reason) || strncmp(reason, "HTTP 507", 8) == 0)
 		return RFS_ERR_NOSPC;
 	return strncmp(reason, "HTTP ", 5) == 0 ? RFS_ERR_UNKNOWN : RFS_ERR_IO;
+}
+
+/* A refusal may also mean a wrong key or a missing right. These are the words
+ * of Ceph, MinIO, Garage, versitygw and others for a lack of room. */
+static bool says_full(const char *reason)
+{
+	static const char *const words[] = {"HTTP 507", "quota", "StorageFull",
+					    "NoSpace", "cap exceeded"};
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (strcasestr(reason, words[i]) != NULL)
+			return error_of_put(reason) == RFS_ERR_NOSPC;
+	return false;
+}
+
+int64_t bucket_full_raw_ns(const struct bucket *bucket)
+{
+	return bucket->full_raw_ns;
 }
 
 static void end_call(struct call *call, const DistributedFs__ObjectReply *reply,
@@ -169,6 +188,8 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		if (reply->err != RFS_ERR_OK)
 			snprintf(bucket->fault, sizeof(bucket->fault), "%s",
 				 reply->reason);
+		if (call->is_put && says_full(reply->reason))
+			bucket->full_raw_ns = clock_raw_ns();
 		end_call(call, reply, arena_held_block(reply));
 	}
 	frame_free(reply);

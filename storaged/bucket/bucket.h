@@ -60,6 +60,10 @@ void bucket_get(struct bucket *bucket, const char *name, uint64_t offset,
 void bucket_delete(struct bucket *bucket, const char *name, bucket_done *done,
 		   void *ctx);
 
+/* Returns the raw time at which the object store last refused an upload for
+ * lack of room, or 0 if it never has. */
+int64_t bucket_full_raw_ns(const struct bucket *bucket);
+
 /* Tests each kind of request on the object store, as `raftfs objects check`
  * does. After a failure, bucket_fault() names the step that has failed. */
 void bucket_try(struct bucket *bucket, bucket_done *done, void *ctx);

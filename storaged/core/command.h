@@ -44,7 +44,7 @@
 
 /* The newest format of commands that this release knows. A node stops when it
  * must apply a command in a newer format. */
-#define COMMAND_VERSION 31u
+#define COMMAND_VERSION 32u
 /* Every node can apply log commands of this format. It is the format of the
  * oldest release that may be a peer (RAFTFS_OLDEST_PEER). */
 #define COMMAND_VERSION_OLDEST 31u
@@ -123,6 +123,8 @@
 #define COMMAND_VERSION_TIMES	  30u /* command.keeps_times, HOLD_TIMED */
 /* This format added DEFAULT_WINDOW, FORGET and THIN_WINDOW. */
 #define COMMAND_VERSION_DEFAULT_WINDOW 31u
+/* This format added LIMITED_WINDOW, SHORTEN_WINDOW and PIN_WINDOW. */
+#define COMMAND_VERSION_PINS 32u
 
 /* The most items in one THIN_WINDOW, and the bytes of each item. An item
  * removes one kept past state. It has three timestamps: of that state and of
@@ -472,6 +474,19 @@ enum command_op {
 	 * keeping states.
 	 */
 	COMMAND_THIN_WINDOW = 223,
+	/* [as DEFAULT_WINDOW; size_bytes: the most file data that the window
+	 * may keep, or 0] Unlike DEFAULT_WINDOW, this op does not limit the
+	 * number of steps. */
+	COMMAND_LIMITED_WINDOW = 224,
+	/* [offset: a timestamp; target: an enum give_way_cause; node: whose
+	 * disk is short; flags: END_PINS] Drop all states before `offset`, like
+	 * THIN_WINDOW, and record the cause. No session, no seq. */
+	COMMAND_SHORTEN_WINDOW = 225,
+	/* [target: the tag of a past state, or 0; flags: PIN_LATER] Keep that
+	 * state while the session lives (pins.h). PIN_LATER also keeps all later
+	 * states, or with target 0 the whole window. Without either, the
+	 * session's pin ends. Any user may do so. Errors: NOENT, LIMIT. */
+	COMMAND_PIN_WINDOW = 226,
 	/* [target: the owner's uid, 0 for root; lease_ns: the lifetime; offset:
 	 * as for SNAPSHOT] Make an undo point: a temporary snapshot by which a
 	 * restore can be undone. Any user may do so -> value = target. Errors:
@@ -599,6 +614,8 @@ enum command_op {
 /* LEASE_RETURN: give up the exclusive right (HOLD_FILE) to the listed files. */
 #define COMMAND_HOLD_FILES (1u << 1)
 #define COMMAND_STEP_BACK	 (1u << 0)
+#define COMMAND_END_PINS	 (1u << 0)
+#define COMMAND_PIN_LATER	 (1u << 0)
 /* BATCH: it comes from a remote client, which is not trusted. */
 #define COMMAND_HOLD_REMOTE	 (1u << 4)
 /* BATCH: the cluster took the client's delegation away by force before this

@@ -203,13 +203,21 @@ static inline struct command_need command_need(const struct command *command)
 struct command_window {
 	int64_t window_ns; /* 0 turns the window off */
 	int64_t step_ns;
+	uint64_t limit_bytes; /* only LIMITED_WINDOW has it; 0 is no limit */
 };
+
+static inline bool command_sets_window(enum command_op op)
+{
+	return op == COMMAND_SET_WINDOW || op == COMMAND_DEFAULT_WINDOW ||
+	       op == COMMAND_LIMITED_WINDOW;
+}
 
 static inline void command_set_window(struct command *command,
 				      struct command_window window)
 {
 	command->length = (uint64_t)window.window_ns;
 	command->offset = (uint64_t)window.step_ns;
+	command->size_bytes = window.limit_bytes;
 }
 
 static inline struct command_window
@@ -218,6 +226,9 @@ command_window(const struct command *command)
 	return (struct command_window){
 		.window_ns = (int64_t)command->length,
 		.step_ns = (int64_t)command->offset,
+		.limit_bytes = command->op == COMMAND_LIMITED_WINDOW
+				       ? command->size_bytes
+				       : 0,
 	};
 }
 

@@ -20,6 +20,7 @@
 #include "storaged/core/record/chunkmap.h"
 #include "storaged/core/record/id_ranges.h"
 #include "storaged/core/snapshot/history.h"
+#include "storaged/core/snapshot/pins.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/orphan_acks.h"
 #include "storaged/core/session/hold_paths.h"
@@ -149,6 +150,9 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_DEFAULT_WINDOW] = history_set_window,
 	[COMMAND_FORGET] = history_forget,
 	[COMMAND_THIN_WINDOW] = history_thin_window,
+	[COMMAND_LIMITED_WINDOW] = history_set_window,
+	[COMMAND_SHORTEN_WINDOW] = history_shorten_window,
+	[COMMAND_PIN_WINDOW] = pins_set,
 	[COMMAND_COMPACT] = compact_apply,
 	[COMMAND_RELOCATE] = relocate_apply,
 	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,

@@ -18,7 +18,8 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_FIRST,
 		.later = {COMMAND_VERSION_SLICES, COMMAND_VERSION_ROLES,
-			COMMAND_VERSION_GUARDS, COMMAND_VERSION_DEFAULT_WINDOW},
+			COMMAND_VERSION_GUARDS, COMMAND_VERSION_DEFAULT_WINDOW,
+			COMMAND_VERSION_PINS},
 	},
 	[COMMAND_REAP] = {
 		.name = "reap",
@@ -504,6 +505,26 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_HISTORY,
 		.since = COMMAND_VERSION_DEFAULT_WINDOW,
 		.fields = F_OFFSET | F_DATA,
+	},
+	[COMMAND_LIMITED_WINDOW] = {
+		.name = "limited-window",
+		.op_class = OP_CLASS_HISTORY,
+		.since = COMMAND_VERSION_PINS,
+		.fields = F_ONCE | F_SIZE | F_OFFSET | F_LENGTH,
+	},
+	[COMMAND_SHORTEN_WINDOW] = {
+		.name = "shorten-window",
+		.op_class = OP_CLASS_HISTORY,
+		.since = COMMAND_VERSION_PINS,
+		.fields = F_TARGET | F_FLAGS | F_OFFSET | F_NODE,
+		.flags = COMMAND_END_PINS,
+	},
+	[COMMAND_PIN_WINDOW] = {
+		.name = "pin-window",
+		.op_class = OP_CLASS_HISTORY,
+		.since = COMMAND_VERSION_PINS,
+		.fields = F_ONCE | F_TARGET | F_FLAGS,
+		.flags = COMMAND_PIN_LATER,
 	},
 	[COMMAND_UNDO_POINT] = {
 		.name = "undo-point",

@@ -161,8 +161,11 @@ snapshot_sizes_of_window(const struct snapshot_sizes *sizes, struct kv *kv)
 		return window;
 	const struct meta_history *now = &meta.history, *then = &last->history;
 
-	if (last->sums != NULL)
+	if (last->sums != NULL) {
 		window.inline_bytes = unshared_window_inline_bytes(last->sums);
+		window.unsent_bytes = unshared_window_unsent_bytes(last->sums);
+	}
+	window.recent_bytes = beyond(now->kept_bytes, then->kept_bytes);
 	window.partial_bytes =
 		shrunk(beyond(counted_bytes, then->kept_bytes), now, then);
 	if (!now->snapshot_count && !moment_after(kv, KEY_EXPIRING, 0)) {
@@ -172,7 +175,7 @@ snapshot_sizes_of_window(const struct snapshot_sizes *sizes, struct kv *kv)
 	window.bytes = MIN(shrunk(counted_bytes, now, then),
 			   beyond(counted_bytes,
 				  beyond(then->kept_bytes, now->kept_bytes)));
-	window.uncounted_bytes = beyond(now->kept_bytes, then->kept_bytes);
+	window.uncounted_bytes = window.recent_bytes;
 	return window;
 }
 

@@ -38,8 +38,10 @@ struct snapshot_sizes_window {
 	/* The size of the data that only the retention window keeps. If the
 	 * size is uncertain, this figure is too low rather than too high. */
 	uint64_t bytes;
-	/* Data that was deleted or overwritten since the last count. It belongs
-	 * to the window, or to a snapshot. */
+	/* Data that was deleted or overwritten since the last count. */
+	uint64_t recent_bytes;
+	/* The part of recent_bytes that is not in `bytes`, because it may
+	 * belong to a snapshot. */
 	uint64_t uncounted_bytes;
 	/* The part of `bytes` that lies in chunks that files or snapshots use
 	 * too. */
@@ -48,6 +50,8 @@ struct snapshot_sizes_window {
 	 * entries (inline), as of the last count. Such data is always stored in
 	 * data_dir. */
 	uint64_t inline_bytes;
+	/* How much of it waited for its upload, as of the last count. */
+	uint64_t unsent_bytes;
 };
 
 /* Returns the space that the default retention window takes. That is the result

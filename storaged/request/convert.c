@@ -56,6 +56,8 @@ SAME(SNAPSHOT);
 SAME(REMOVE_SNAPSHOT);
 SAME(SET_WINDOW);
 SAME(DEFAULT_WINDOW);
+SAME(LIMITED_WINDOW);
+SAME(PIN_WINDOW);
 SAME(FORGET);
 
 /* The same for traits. */
@@ -224,9 +226,10 @@ static void take_window(const DistributedFs__FileRequest *request,
 {
 	const struct request_window asked = request_window(request);
 
-	command_set_window(command,
-			   (struct command_window){.window_ns = asked.window_ns,
-						   .step_ns = asked.step_ns});
+	command_set_window(command, (struct command_window){
+					    .window_ns = asked.window_ns,
+					    .step_ns = asked.step_ns,
+					    .limit_bytes = asked.limit_bytes});
 }
 
 /* core/command.h lists the fields that each operation uses. */
@@ -393,7 +396,12 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		return RFS_ERR_OK;
 	case COMMAND_SET_WINDOW:
 	case COMMAND_DEFAULT_WINDOW:
+	case COMMAND_LIMITED_WINDOW:
 		take_window(request, command);
+		return RFS_ERR_OK;
+	case COMMAND_PIN_WINDOW:
+		command->target = request->offset;
+		command->flags = request->flags;
 		return RFS_ERR_OK;
 	case COMMAND_FORGET:
 		return RFS_ERR_OK;

@@ -82,6 +82,29 @@ uint64_t peer_space_for_metadata(uint64_t unused_bytes, uint64_t extra_bytes)
 	return unused_bytes - MIN(unused_bytes, extra_bytes / 2);
 }
 
+static struct peer_space_disk
+fullest_of(const DistributedFs__StorageStatus *status, uint64_t reserve_bytes)
+{
+	const DistributedFs__ChunkDiskStatus *two = status->chunk_disk;
+	struct peer_space_disk disk = {
+		.total_bytes = status->chunk_disk_bytes,
+		.free_bytes = status->disk_full
+				      ? MIN(status->free_bytes, reserve_bytes)
+				      : status->free_bytes,
+		.reserve_bytes = reserve_bytes,
+		.has_data_dir = true,
+		.has_chunks = status->chunk_disk_bytes > 0,
+	};
+
+	if (two == NULL || (two->data_dir[0] == '\0' && disk.has_chunks))
+		return disk;
+	disk.has_chunks &= two->free_bytes < two->data_dir_free_bytes;
+	disk.has_data_dir = !disk.has_chunks;
+	if (disk.has_data_dir)
+		disk.total_bytes = two->data_dir_total_bytes;
+	return disk;
+}
+
 static void take_report(struct peer_space_report *report,
 			const DistributedFs__StorageStatus *status)
 {
@@ -112,6 +135,9 @@ static void take_report(struct peer_space_report *report,
 		MIN(its_bytes, own.bytes + status->extra_reserve_bytes);
 	report->disk_bytes = status->chunk_disk_bytes;
 	report->has_chunk_dir = status->chunk_disk != NULL;
+	report->fullest =
+		fullest_of(status, own.bytes - own.extra_bytes +
+					   status->extra_reserve_bytes);
 }
 
 static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
@@ -322,8 +348,33 @@ struct holders_space peer_space_of_cluster(const struct peer_space *space,
 	return holders_space(&holders, rooms, members->count);
 }
 
-/* All disks fill together, but each frees space at its own time. So a peer has
- * at most the room that it has reported. */
+/* The disks of data nodes fill together, but each frees space at its own time.
+ * So a peer has at most the room that it has reported. */
+static uint64_t room_of(const struct peer_space_report *report,
+			uint64_t own_bytes)
+{
+	return MIN(report->room_bytes,
+		   own_bytes - MIN(own_bytes, report->lack_bytes));
+}
+
+bool peer_space_fullest(const struct peer_space *space, uint32_t position,
+			uint64_t own_room_bytes, struct peer_space_disk *disk)
+{
+	const uint32_t node = space->members->list[position].node.id;
+	const struct peer_space_report *report = &space->reports[position];
+
+	if (report->node != node || report->fullest.total_bytes == 0 ||
+	    !cluster_is_connected(space->cluster, node))
+		return false;
+	*disk = report->fullest;
+	disk->node = node;
+	if (!members_is_witness(space->members, node))
+		disk->free_bytes = MIN(disk->free_bytes,
+				       disk->reserve_bytes +
+					       room_of(report, own_room_bytes));
+	return true;
+}
+
 uint64_t peer_space_least_room_bytes(struct peer_space *space,
 				     uint64_t own_bytes)
 {
@@ -338,10 +389,7 @@ uint64_t peer_space_least_room_bytes(struct peer_space *space,
 		    !cluster_is_connected(space->cluster, node) ||
 		    members_is_witness(space->members, node))
 			continue;
-		least_bytes = MIN(least_bytes, report->room_bytes);
-		least_bytes =
-			MIN(least_bytes,
-			    own_bytes - MIN(own_bytes, report->lack_bytes));
+		least_bytes = MIN(least_bytes, room_of(report, own_bytes));
 	}
 	if (least_bytes < SOON_FULL_BYTES)
 		ask(space, true);

@@ -19,6 +19,13 @@
  * that storaged is ending, so the request must fail. */
 typedef void peer_space_resume(void *ctx, void *request, bool is_stopped);
 
+/* The disk of a peer that is nearest to its reserve. */
+struct peer_space_disk {
+	uint32_t node;
+	uint64_t total_bytes, free_bytes, reserve_bytes;
+	bool has_data_dir, has_chunks; /* both are true on a single disk */
+};
+
 struct peer_space {
 	struct cluster *cluster;
 	const struct members *members;
@@ -53,6 +60,7 @@ struct peer_space {
 		/* size of the peer's disk for chunks; 0 if unknown */
 		uint64_t disk_bytes;
 		bool has_chunk_dir;
+		struct peer_space_disk fullest;
 		/* `reports` is indexed by the peer's position in the list of
 		 * members. */
 	} reports[CONFIG_NODES_MAX];
@@ -104,6 +112,12 @@ uint64_t peer_space_least_room_bytes(struct peer_space *space,
 /* Returns the size of the smallest disk for chunks among the peers that keep
  * data, or UINT64_MAX if no such peer has reported. */
 uint64_t peer_space_least_disk_bytes(const struct peer_space *space);
+
+/* Describes the fullest disk of the member at this position in the list of
+ * members. own_room_bytes is as for peer_space_least_room_bytes(). Returns
+ * false for this node, and for a peer that is away or has not reported. */
+bool peer_space_fullest(const struct peer_space *space, uint32_t position,
+			uint64_t own_room_bytes, struct peer_space_disk *disk);
 
 bool peer_space_has_chunk_dir(const struct peer_space *space);
 

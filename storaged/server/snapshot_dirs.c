@@ -18,7 +18,6 @@
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/snapshot/timetravel.h"
 #include "storaged/data/snapshot_sizes.h"
-#include "storaged/server/window_room.h"
 #include "storaged/disk/state.h"
 #include "storaged/time/leadertime.h"
 #include "storaged/log/submit.h"
@@ -408,9 +407,7 @@ static enum rfs_err give_history(struct answer *a, enum key_kind set,
 	a->history.is_default = history_is_default(&a->meta);
 	a->history.window_bytes =
 		snapshot_sizes_of_window(a->deps->sizes, &a->kv).bytes;
-	if (a->history.is_default)
-		a->history.limit_bytes =
-			window_room_limit_bytes(a->deps->space);
+	a->history.limit_bytes = history->limit_bytes;
 	a->history.oldest_ns = timetravel_oldest_ns(&a->kv, &a->meta);
 	a->history.snapshots = history->snapshot_count;
 	a->history.kept_bytes = history->kept_bytes;

@@ -55,10 +55,10 @@ bool space_is_cache(const struct space_deps *deps, struct kv *kv);
 uint64_t space_window_bytes(const struct space_deps *deps, struct kv *kv,
 			    const struct disks_entry *disk);
 
-/* Returns how many bytes can be written before one more data node becomes full.
- * The figure ignores the object store. It also ignores the space that the
- * cluster could free by dropping past states of the tree. */
-uint64_t space_least_room_bytes(const struct space_deps *deps);
+/* Returns how many bytes can be written before this node becomes full, or
+ * UINT64_MAX on a witness. The figure ignores the object store. It also ignores
+ * the space that the cluster could free by dropping past states of the tree. */
+uint64_t space_own_room_bytes(const struct space_deps *deps);
 
 /* The figures of df: the data that a writer can store now, through any node. */
 struct holders_space space_now(const struct space_deps *deps, struct kv *kv);

@@ -1,5 +1,5 @@
-/* Shortens the default window, and then removes one undo point at a time, until
- * enough chunks wait for deletion. */
+/* Keeps writers waiting while the past frees room, and removes one undo point
+ * at a time until enough chunks wait for deletion. */
 #include "storaged/server/undo_room.h"
 
 #include <string.h>
@@ -17,6 +17,7 @@
 #include "storaged/disk/state.h"
 
 #define REFUSING_NS (2 * NS_PER_SEC)
+#define ASKING_NS   NS_PER_SEC /* until the peers have reported their disks */
 #define PAUSING_NS  NS_PER_SEC
 #define FREEING_NS  (3 * NS_PER_SEC) /* all nodes measure their disks again */
 #define SPARING_NS  (10 * NS_PER_SEC)
@@ -39,8 +40,7 @@ static void on_done(void *ctx, enum rfs_err err,
 	struct undo_room *room = ctx;
 
 	room->is_submitting = false;
-	if (err == RFS_ERR_OK && (result->op == COMMAND_END_SESSION ||
-				  result->op == COMMAND_THIN_WINDOW))
+	if (err == RFS_ERR_OK && result->op == COMMAND_END_SESSION)
 		advance(room);
 }
 
@@ -116,13 +116,14 @@ static bool find_oldest(struct kv *kv, struct moment *oldest)
  * free some; 0: there is no such thing. Parts of chunks wait for compaction. */
 static int64_t hope_ns(struct undo_room *room, struct kv *kv)
 {
-	if (moment_after(kv, KEY_EXPIRING, 0)) {
+	const bool has_points = moment_after(kv, KEY_EXPIRING, 0) != 0;
+
+	if (has_points)
 		room->points_raw_ns = clock_raw_ns() + EXTENDING_NS;
-		return HOPING_NS;
-	}
-	if (window_room_hope_bytes(room->space, kv) == 0)
+	if (!window_room_is_freeing(room->window))
 		return 0;
-	return snapshot_sizes_of_window(room->space->sizes, kv).partial_bytes
+	return has_points || snapshot_sizes_of_window(room->space->sizes, kv)
+				       .partial_bytes
 		       ? HOPING_NS
 		       : FREEING_NS;
 }
@@ -152,73 +153,70 @@ static bool needs_more(struct undo_room *room)
 {
 	if (!lasts(room->refusing_raw_ns) && !*room->space->disk_full) {
 		room->sparing_raw_ns = clock_raw_ns() + SPARING_NS;
-		room->lack_bytes = 0;
+		room->lack_bytes = room->wanted_bytes = 0;
 		return false;
 	}
 	return !lasts(room->freeing_raw_ns) || !lasts(room->sparing_raw_ns);
 }
 
-/* A point that is newer than a full disk has not filled it. Only a writer ends
- * such a point, so restores can be undone while a minority stays full. */
-static bool must_end_one(struct undo_room *room, struct kv *kv)
+static struct window_room_need need_of(struct undo_room *room, struct kv *kv)
 {
-	return find_oldest(kv, &room->oldest) &&
-	       (lasts(room->refusing_raw_ns) ||
-		room->oldest.index < room->roomy_index);
-}
+	const bool has_point = !room->is_submitting
+				       ? find_oldest(kv, &room->oldest)
+				       : moment_after(kv, KEY_EXPIRING, 0) != 0;
 
-/* False: the next step is the removal of room->oldest, or there is none. Only
- * further entries free the chunks of a moment that has ended. The window shares
- * data with the undo points, so it goes before them however small it is. */
-static bool find_command(struct undo_room *room, struct kv *kv, bool ends_point,
-			 struct command *command)
-{
-	struct meta meta;
-
-	if (meta_load(kv, &meta) != RFS_ERR_OK || !history_is_default(&meta))
-		return ends_point && moment_after(kv, KEY_ENDED, 0) != 0;
-	command->op = COMMAND_THIN_WINDOW;
-	if (history_is_clearing(kv, &meta))
-		return true;
-	command->offset = (uint64_t)thinning_shortened_ns(kv, &meta);
-	/* Other changes may give the window a new past at any time. */
-	if (thinning_is_last(kv, &meta) && lasts(room->emptied_raw_ns))
-		return false;
-	if (!thinning_has_past(kv, &meta))
-		return false;
-	if (thinning_is_last(kv, &meta))
-		room->emptied_raw_ns = clock_raw_ns() + PAUSING_NS;
-	return true;
+	return (struct window_room_need){
+		.refused_raw_ns = room->refusing_raw_ns,
+		.wanted_bytes = room->wanted_bytes,
+		.has_old_undo_point = has_point && *room->space->disk_full &&
+				      room->oldest.index < room->roomy_index,
+	};
 }
 
 static void advance(struct undo_room *room)
 {
-	struct command command = {.op = COMMAND_NOOP};
+	struct state *state = room->space->state;
 	struct kv kv;
 
-	if (state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(state, &kv) != RFS_ERR_OK)
+		return;
+	const struct window_room_need need = need_of(room, &kv);
+
+	state_end_read(state, &kv);
+	const bool may_end_point = window_room_make(room->window, &need);
+
+	if (state_begin_read(state, &kv) != RFS_ERR_OK)
 		return;
 	observe(room, hope_ns(room, &kv), moment_after(&kv, KEY_ENDED, 0) != 0);
-	const bool acts = !room->is_submitting && needs_more(room);
-	const bool ends_point = acts && must_end_one(room, &kv);
-	const bool submits =
-		acts && find_command(room, &kv, ends_point, &command);
+	state_end_read(state, &kv);
+	if (room->is_submitting || !needs_more(room) || !may_end_point)
+		return;
+	room->is_submitting = true;
+	remove_oldest(room, "a disk is full");
+}
 
-	state_end_read(room->space->state, &kv);
-	room->is_submitting |= submits || ends_point;
-	if (submits)
-		submit_command(room->submit, &command, on_done, room);
-	else if (ends_point)
-		remove_oldest(room, "a disk is full");
+/* A peer's disk may have filled since its last report. So the first refusal
+ * after a time without any waits for new reports, if there is a past to drop.
+ */
+static bool awaits_reports(struct undo_room *room)
+{
+	if (!lasts(room->lacking_raw_ns) &&
+	    window_room_has_past(room->window)) {
+		room->asking_raw_ns = clock_raw_ns() + ASKING_NS;
+		peer_space_ask(room->space->peers);
+	}
+	room->lacking_raw_ns = clock_raw_ns() + REFUSING_NS;
+	return lasts(room->asking_raw_ns);
 }
 
 static bool keep_waiting(struct undo_room *room)
 {
 	room->refusing_raw_ns = clock_raw_ns() + REFUSING_NS;
 	advance(room);
-	if (!lasts(room->hoping_raw_ns))
-		room->refusing_raw_ns = 0;
-	return room->refusing_raw_ns != 0;
+	if (awaits_reports(room) || lasts(room->hoping_raw_ns))
+		return true;
+	room->refusing_raw_ns = 0;
+	return false;
 }
 
 /* The figures of df lack the window's data on a full disk, and data that no
@@ -250,6 +248,7 @@ static bool note_lack(struct undo_room *room, uint64_t bytes)
 	if (!may_fit || bytes > space.total_bytes)
 		return false;
 	room->lack_bytes = bytes - MIN(bytes, space.free_bytes);
+	room->wanted_bytes = bytes;
 	return true;
 }
 

@@ -1,10 +1,7 @@
-/* Removes undo points early, when disks are full or when their owner has too
- * many (STORAGE.md, V10 and V11). An undo point keeps the tree as it was before
- * a `raftfs snapshot restore`.
- *
- * On full disks, the default window is shortened first, beginning with its
- * oldest states (V13). That window is the history of past states which a
- * cluster keeps until the administrator sets another.
+/* Makes writers wait while the past frees room for them, and removes undo
+ * points early (STORAGE.md, V10 and V11). An undo point keeps the tree as it
+ * was before a `raftfs snapshot restore`. It ends early if its owner has too
+ * many, or if give_way.h says so for a full disk.
  *
  * Free space is not part of the replicated state. So the node that lacks room
  * removes an undo point as root would, in a short session of its own. Writers
@@ -28,12 +25,14 @@ struct undo_room {
 	struct moment oldest;
 	/* a text that says why the undo point `oldest` is being removed */
 	const char *cause;
-	/* the bytes that the last refused fallocate lacked */
-	uint64_t lack_bytes;
+	/* the bytes that the last refused fallocate asked for, and lacked */
+	uint64_t wanted_bytes, lack_bytes;
 	/* The applied log index when this disk last had room. */
 	uint64_t roomy_index;
 	/* Each field below is the raw time until which its condition holds. */
-	int64_t refusing_raw_ns; /* a writer has recently found no room */
+	int64_t lacking_raw_ns;	 /* a writer has recently found no room */
+	int64_t refusing_raw_ns; /* likewise, and that writer waits */
+	int64_t asking_raw_ns;	 /* new reports of the peers are awaited */
 	/* Until then, writers must not send their chunks to the nodes. */
 	int64_t pausing_raw_ns;
 	/* Until then, enough space is being freed. */
@@ -50,10 +49,6 @@ struct undo_room {
 	/* Until this raw time, the node assumes that removed undo points may
 	 * still free space. */
 	int64_t points_raw_ns;
-	/* To free space, the node may drop the whole history of past states
-	 * that the cluster keeps by default. After doing so, it does not drop
-	 * the whole history again before this raw time. */
-	int64_t emptied_raw_ns;
 };
 
 /* Call it when a change has failed for lack of disk space. Returns true if room

@@ -1,56 +1,63 @@
-/* Limits the disk space for past states of the tree, so that they take no room
- * that writers need (STORAGE.md, V13). The kept past states are called the
- * "window". This module acts only on the default window, that is, while the
- * administrator has not set how long past states are kept.
+/* Makes the default window give way when room is short (STORAGE.md, V13). That
+ * window is the history of past states which a cluster keeps unless the
+ * administrator has set a fixed one.
  *
- * Free space is not part of the replicated state. So each node compares the
- * window's size with its own disks, and proposes COMMAND_THIN_WINDOW to drop
- * past states. A node does this long before a disk is full. If a disk fills
- * anyway, undo_room.h makes writers wait. That module first shortens the
- * window. Only then does it remove a state that was saved for undoing a
- * restore.
+ * Free space is not part of the replicated state. So each node measures its own
+ * disks, asks give_way.h what to do, and proposes the commands. While a writer
+ * finds little room, the writer's node also judges the disks of its peers.
+ * undo_room.h makes refused writers wait, and removes undo points.
  */
 #ifndef RAFTFS_STORAGED_SERVER_WINDOW_ROOM_H
 #define RAFTFS_STORAGED_SERVER_WINDOW_ROOM_H
 
 #include "storaged/core/snapshot/thinning.h"
-#include "storaged/server/space.h"
+#include "storaged/server/window_facts.h"
+
+/* What undo_room.h knows about the lack of room. */
+struct window_room_need {
+	/* Until this raw time, a writer counts as refused. */
+	int64_t refused_raw_ns;
+	uint64_t wanted_bytes; /* as in struct give_way_facts, like the next */
+	bool has_old_undo_point;
+};
 
 struct window_room {
-	const struct space_deps *space;
+	struct window_facts facts; /* the caller sets its first fields */
 	struct submit *submit;
-	struct chunk_gc *chunk_gc;
-	struct packs *packs;
 
 	/* The rest is zero at first. */
 	bool leads;
-	/* At the last check, the administrator had not set how much history is
-	 * kept. */
-	bool is_default;
-	bool is_thinning;
+	struct window_room_need need;
+	struct give_way way; /* the last decision */
+	bool has_past;	     /* there was enough to be worth a writer's wait */
+	bool is_clearing;    /* ended past states still had records */
 	bool is_submitting;
-	/* The log command that is being submitted drops particular past states,
-	 * which the search in `thinning` has chosen. */
-	bool has_chosen;
+
+	/* The search for past states that a coarser window can drop. */
+	bool is_searching;
 	struct thinning thinning;
-	/* time spent so far on the present search for past states to drop */
-	int64_t busy_ns;
-	/* The applied log index at which the last search ended because all
-	 * remaining past states were worth keeping (THINNING_SPARED). The
-	 * search is not repeated at the same index. */
-	uint64_t spared_index;
+	int64_t busy_ns; /* the time that the search has taken so far */
 	struct ev_timer next_slice;
+	/* The applied log index at which the last search found nothing more.
+	 * The search is not repeated at the same index. */
+	uint64_t searched_index;
+	/* The newest past state's tag when the old states were last searched.
+	 * An idle cluster makes no further state, and so needs no search. */
+	uint64_t old_tag;
+
 	bool delays_data;
 	/* Each field below is the raw time until which its condition holds. */
 	int64_t judged_raw_ns;	/* delays_data is up to date */
 	int64_t pressed_raw_ns; /* a writer has recently found little room */
-	/* past states are dropped to make room for writers */
-	int64_t giving_raw_ns;
+	int64_t giving_raw_ns;	/* past states are dropped for a disk */
 	/* much space of dropped past states is being freed */
 	int64_t freeing_raw_ns;
-	/* Until this time, no new search for past states to drop begins. The
-	 * last search found that all remaining ones are worth keeping. */
-	int64_t resting_raw_ns;
+	int64_t resting_raw_ns; /* no new search begins */
+	int64_t old_raw_ns;	/* no new search of the old states begins */
+	/* The search may go on although the window must get shorter. */
+	int64_t patient_raw_ns;
+	/* The window has lost its last state, and does not do so again. */
+	int64_t emptied_raw_ns;
 };
 
 /* Call it once a second. */
@@ -59,21 +66,28 @@ void window_room_tick(struct window_room *room, bool leads);
  * is closed. A zeroed struct is ignored. */
 void window_room_stop(struct window_room *room);
 
+/* Decides anew, and begins to drop past states if room is short. Returns true
+ * if the window has nothing more to give, and the oldest undo point must end.
+ * Do not call it during a read of the state. */
+bool window_room_make(struct window_room *room,
+		      const struct window_room_need *need);
+
+/* Returns true if, by the last decision, the past frees room on a disk that is
+ * short. */
+static inline bool window_room_is_freeing(const struct window_room *room)
+{
+	return room->way.frees_room;
+}
+
+/* Returns true if the cluster had a past that could free room on some disk. */
+static inline bool window_room_has_past(const struct window_room *room)
+{
+	return room->has_past;
+}
+
 /* Returns true if the disks are nearly full, and space is being freed by
  * dropping past states. A writer must then try again later, so that the disks
  * do not fill meanwhile. */
 bool window_room_delays_data(struct window_room *room);
-
-/* Returns an upper limit for the space that dropping all past states of the
- * tree would free. Returns 0 if that space is too small for a writer to wait
- * for. Also returns 0 if the administrator has set how long past states are
- * kept. */
-uint64_t window_room_hope_bytes(const struct space_deps *space, struct kv *kv);
-
-/* Returns how many bytes of file data the cluster may keep for past states of
- * the tree, as long as the administrator has not set how long they are kept.
- * The limit follows from the disk sizes that the peers last reported. Returns 0
- * if it is unknown. */
-uint64_t window_room_limit_bytes(const struct space_deps *space);
 
 #endif

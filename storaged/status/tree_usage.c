@@ -1,14 +1,17 @@
 /* Runs the scans of the quotas, and keeps the last result as a message. */
 #include "storaged/status/tree_usage.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "storaged/core/record/meta.h"
+#include "storaged/core/snapshot/give_way.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/timetravel.h"
 #include "storaged/core/usage/quota_scan.h"
 #include "storaged/disk/state.h"
+#include "storaged/peer/members.h"
 
 struct group_report {
 	DistributedFs__QuotaGroup message;
@@ -18,6 +21,8 @@ struct group_report {
 
 struct tree_usage {
 	struct state *state;
+	const struct members *members;
+	char cause[CONFIG_NAME_MAX + 64];
 	bool is_scanning;
 	struct quota_scan scan;
 	DistributedFs__TreeUsage message;
@@ -72,9 +77,45 @@ static void scan_quotas(struct tree_usage *usage, struct kv *kv)
 	usage->message.volume_count = usage->scan.volume_count;
 }
 
-static void report_snapshots(DistributedFs__TreeUsage *message, struct kv *kv,
+static const char *name_of(const struct members *members, uint32_t node)
+{
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->list[i].node.id == node)
+			return members->list[i].node.name;
+	return "a former node";
+}
+
+/* A shortening no longer matters once the lost trees would have expired. */
+static void report_shortening(struct tree_usage *usage, const struct meta *meta)
+{
+	static const char *const causes[] = {
+		"room was short",
+		[GIVE_WAY_DATA_DIR] = "room was short in the data_dir of ",
+		[GIVE_WAY_CHUNK_DIR] = "room was short in the chunk_dir of ",
+		[GIVE_WAY_UNSENT] = "data that waited for the bucket filled ",
+		[GIVE_WAY_BUCKET] = "the bucket was full",
+		[GIVE_WAY_LIMIT] = "it had reached its limit of bytes",
+		[GIVE_WAY_RECORDS] = "its metadata had reached their limit",
+	};
+	const struct meta_history *history = &meta->history;
+	const struct meta_shortening *last = &history->shortened;
+	const bool is_known = last->cause < sizeof(causes) / sizeof(causes[0]);
+	const bool matters =
+		last->time_ns != 0 &&
+		meta->ts_ns - history->since_ns < history->window_ns;
+
+	snprintf(usage->cause, sizeof(usage->cause), "%s%s",
+		 causes[is_known ? last->cause : 0],
+		 is_known && last->node ? name_of(usage->members, last->node)
+					: "");
+	usage->message.window_shortened_ns = matters ? last->time_ns : 0;
+	usage->message.window_shortened_cause = matters ? usage->cause : "";
+}
+
+static void report_snapshots(struct tree_usage *usage, struct kv *kv,
 			     int64_t now_ns)
 {
+	DistributedFs__TreeUsage *message = &usage->message;
 	const int64_t oldest_ts_ns = moment_after(kv, KEY_NAMED, 0);
 	struct moment oldest = {.time_ns = 0};
 	struct meta meta;
@@ -89,6 +130,7 @@ static void report_snapshots(DistributedFs__TreeUsage *message, struct kv *kv,
 	message->oldest_snapshot_ns = oldest.time_ns;
 	message->window_is_default = history_is_default(&meta);
 	message->window_oldest_ns = timetravel_oldest_ns(kv, &meta);
+	report_shortening(usage, &meta);
 	now_ns = MAX(now_ns, history_time_ns(&meta));
 	message->window_reach_ns =
 		message->window_oldest_ns != 0
@@ -104,7 +146,7 @@ DistributedFs__TreeUsage *tree_usage_report(struct tree_usage *usage,
 	if (state_begin_read(usage->state, &kv) != RFS_ERR_OK)
 		return NULL;
 	scan_quotas(usage, &kv);
-	report_snapshots(&usage->message, &kv, now_ns);
+	report_snapshots(usage, &kv, now_ns);
 	state_end_read(usage->state, &kv);
 	return &usage->message;
 }
@@ -115,13 +157,15 @@ void tree_usage_tick(struct tree_usage *usage)
 		tree_usage_report(usage, 0);
 }
 
-struct tree_usage *tree_usage_new(struct state *state)
+struct tree_usage *tree_usage_new(struct state *state,
+				  const struct members *members)
 {
 	struct tree_usage *usage = calloc(1, sizeof(*usage));
 
 	if (usage == NULL)
 		return NULL;
 	usage->state = state;
+	usage->members = members;
 	distributed_fs__tree_usage__init(&usage->message);
 	return usage;
 }

@@ -5,11 +5,13 @@
 
 #include "proto/usage.pb-c.h"
 
+struct members;
 struct state;
 struct tree_usage;
 
 /* Returns NULL if out of memory. */
-struct tree_usage *tree_usage_new(struct state *state);
+struct tree_usage *tree_usage_new(struct state *state,
+				  const struct members *members);
 void tree_usage_free(struct tree_usage *usage); /* may be NULL */
 
 /* Begins a scan of the quotas, and returns a report. If the scan does not

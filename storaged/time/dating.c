@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "storaged/core/command_fields.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/disk/state.h"
 
@@ -41,8 +42,7 @@ bool dating_before(struct dating *dating, const struct command *command,
 		   submit_done *done, void *ctx)
 {
 	const bool is_for_root = command->op == COMMAND_SNAPSHOT ||
-				 command->op == COMMAND_SET_WINDOW ||
-				 command->op == COMMAND_DEFAULT_WINDOW;
+				 command_sets_window(command->op);
 
 	if (is_for_root ? command->user.uid != 0
 			: command->op != COMMAND_UNDO_POINT)

@@ -1,5 +1,6 @@
 /* cluster: a real cluster of several nodes on this machine. */
 #include <errno.h>
+#include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@
 #include "client/cli/status/status.h"
 #include "client/cli/target.h"
 #include "client/cli/usage.h"
+#include "client/lib/snapshot.h"
 #include "common/os/clock.h"
 #include "common/config/ports.h"
 #include "common/units.h"
@@ -33,6 +35,7 @@
 #define STOP_LIMIT_NS  (60 * NS_PER_SEC)
 #define PORTS_LIMIT_NS (2 * NS_PER_SEC)
 #define LOG_LINES      12
+#define NEW_MARK       "/.new"
 
 struct cluster {
 	struct cli *cli;
@@ -42,6 +45,7 @@ struct cluster {
 	uint32_t witness_count;
 	enum role role; /* of the node to add */
 	uint16_t base_port;
+	bool has_no_window;
 	struct config *configs;
 	size_t count;
 	pid_t started[CONFIG_NODES_MAX]; /* by us, just now; 0: not */
@@ -322,8 +326,46 @@ static int give_top_to_user(const struct cluster *cluster)
 							: cli_fail("/", err);
 }
 
+/* A file marks a new cluster until it has its window. So a repeated "up"
+ * finishes that, but leaves alone what an administrator has set since. */
+static int mark_if_new(const struct cluster *cluster, const char *mark)
+{
+	for (size_t i = 0; i < cluster->count; i++)
+		if (access(cluster->configs[i].data_dir, F_OK) == 0)
+			return CLI_OK;
+	const int fd = open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+
+	return fd >= 0 && close(fd) == 0 ? CLI_OK : cli_fail_errno(mark);
+}
+
+static int turn_window_on(const struct cluster *cluster, const char *mark)
+{
+	if (access(mark, F_OK) != 0) {
+		if (cluster->has_no_window)
+			fputs("raftfs: cluster: the cluster exists, so "
+			      "--no-window changes nothing; see: raftfs "
+			      "snapshot "
+			      "window\n",
+			      stderr);
+		return CLI_OK;
+	}
+	int status = cluster->has_no_window ? CLI_OK : cli_open(cluster->cli);
+
+	if (status == CLI_OK && !cluster->has_no_window) {
+		const enum rfs_err err = snapshot_window_set_default(
+			cluster->cli->fs, SNAPSHOT_DEFAULT_WINDOW_NS,
+			SNAPSHOT_DEFAULT_STEP_NS, 0);
+
+		status = err == RFS_ERR_OK ? CLI_OK : cli_fail("window", err);
+	}
+	if (status == CLI_OK)
+		unlink(mark);
+	return status;
+}
+
 static int cluster_up(struct cluster *cluster)
 {
+	char mark[PATH_MAX + sizeof(NEW_MARK)];
 	int status =
 		cluster_files_make(cluster->dir, cluster->nodes,
 				   cluster->witness_count, cluster->base_port);
@@ -332,6 +374,9 @@ static int cluster_up(struct cluster *cluster)
 		status = load(cluster);
 	if (status == CLI_OK)
 		status = check_ports(cluster);
+	snprintf(mark, sizeof(mark), "%s" NEW_MARK, cluster->dir);
+	if (status == CLI_OK)
+		status = mark_if_new(cluster, mark);
 	for (size_t i = 0; i < cluster->count && status == CLI_OK; i++)
 		status = start_node(cluster, i);
 	if (status == CLI_OK)
@@ -340,6 +385,8 @@ static int cluster_up(struct cluster *cluster)
 		wait_until_synced(cluster);
 		status = give_top_to_user(cluster);
 	}
+	if (status == CLI_OK)
+		status = turn_window_on(cluster, mark);
 	if (status == CLI_OK)
 		show_use(cluster);
 	return status;
@@ -601,6 +648,7 @@ static int parse(struct cluster *cluster, int *argc, char ***argv)
 		{"witness", no_argument, NULL, 'w'},
 		{"dir", required_argument, NULL, 'D'},
 		{"base-port", required_argument, NULL, 'p'},
+		{"no-window", no_argument, NULL, 'N'},
 		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
@@ -629,6 +677,9 @@ static int parse(struct cluster *cluster, int *argc, char ***argv)
 			break;
 		case 'w':
 			cluster->role = ROLE_WITNESS;
+			break;
+		case 'N':
+			cluster->has_no_window = true;
 			break;
 		case 'D':
 			cluster->as_given = optarg;
@@ -665,6 +716,9 @@ static int run(struct cluster *cluster, int argc, char **argv)
 	    (cluster->role != ROLE_DATA && strcmp(verb, "add") != 0))
 		return cli_usage("cluster", "cluster: up takes --witnesses N, "
 					    "and add takes --witness");
+	if (cluster->has_no_window && strcmp(verb, "up") != 0)
+		return cli_usage("cluster",
+				 "cluster: only up takes --no-window");
 	if (argc == 1 && strcmp(verb, "up") == 0)
 		return cluster_up(cluster);
 	if (argc == 1 && strcmp(verb, "down") == 0)

@@ -245,6 +245,8 @@ static int restore(struct cli *cli, char **operands,
 		fprintf(stderr, "raftfs: warning: %s means the whole tree\n",
 			path);
 	order.source = source.file;
+	if (!cli->is_dry)
+		snapshot_window_pin(cli->fs, order.source.attr.ino, false);
 	raftfs_set_root(cli->fs, RAFTFS_ROOT_INO);
 	if (operands[1] == NULL && options->to == NULL)
 		status = rollback_ask(cli, &order);
@@ -273,15 +275,10 @@ static void print_default(const struct snapshot_window *window)
 
 	show_size(window->bytes, true, kept);
 	show_size(window->limit_bytes, true, limit);
-	printf("it is the default window, which gives way to writers; it "
-	       "keeps %s",
-	       kept);
-	if (window->limit_bytes != 0)
-		printf(window->bytes > window->limit_bytes
-			       ? ", above its limit of %s"
-			       : " of at most %s",
-		       limit);
-	printf("\n");
+	printf("it is the default window, which gives way when room is short; "
+	       "it keeps %s%s%s\n",
+	       kept, window->limit_bytes != 0 ? " of at most " : "",
+	       window->limit_bytes != 0 ? limit : "");
 }
 
 static void print_window(struct cli *cli, const struct snapshot_window *window)
@@ -360,11 +357,56 @@ static int parse_length(const char *text, int64_t *window_ns)
 	return CLI_OK;
 }
 
-static int set_window(struct cli *cli, const char *length, int64_t step_ns)
+/* Reads what follows "default": LENGTH and bytes=SIZE, each at most once. */
+static int parse_default(char **words, int64_t *window_ns,
+			 uint64_t *limit_bytes)
 {
-	const bool is_default = strcasecmp(length, "default") == 0;
-	int64_t window_ns = is_default ? SNAPSHOT_DEFAULT_WINDOW_NS : 0;
-	int status = is_default ? CLI_OK : parse_length(length, &window_ns);
+	static const char key[] = "bytes=";
+	bool has_length = false;
+	int status = CLI_OK;
+
+	*window_ns = SNAPSHOT_DEFAULT_WINDOW_NS;
+	for (; *words != NULL && status == CLI_OK; words++) {
+		const bool is_limit = strncmp(*words, key, strlen(key)) == 0;
+
+		if (is_limit ? *limit_bytes != 0 : has_length)
+			return cli_usage(
+				"snapshot",
+				"snapshot window default: %s: give "
+				"one LENGTH and one bytes=SIZE at most",
+				*words);
+		has_length |= !is_limit;
+		if (!is_limit)
+			status = parse_length(*words, window_ns);
+		else if (!value_size(*words + strlen(key), MIB, INT64_MAX,
+				     limit_bytes))
+			return cli_usage("snapshot",
+					 "snapshot window default: %s: "
+					 "expected %s",
+					 *words, value_expected());
+	}
+	return status == CLI_OK && *window_ns == 0
+		       ? cli_usage("snapshot",
+				   "snapshot window default: LENGTH "
+				   "is 0; to end the window, say: "
+				   "snapshot window off")
+		       : status;
+}
+
+static int set_window(struct cli *cli, char **operands, int64_t step_ns)
+{
+	const bool is_default = strcasecmp(operands[0], "default") == 0;
+	uint64_t limit_bytes = 0;
+	int64_t window_ns = 0;
+
+	if (!is_default && operands[1] != NULL)
+		return cli_usage("snapshot",
+				 "snapshot window: %s: only \"default\" takes "
+				 "further operands",
+				 operands[1]);
+	int status = is_default ? parse_default(operands + 1, &window_ns,
+						&limit_bytes)
+				: parse_length(operands[0], &window_ns);
 
 	if (step_ns == 0)
 		step_ns = is_default ? SNAPSHOT_DEFAULT_STEP_NS : NS_PER_SEC;
@@ -374,7 +416,7 @@ static int set_window(struct cli *cli, const char *length, int64_t step_ns)
 		return status;
 	const enum rfs_err err =
 		is_default ? snapshot_window_set_default(cli->fs, window_ns,
-							 step_ns)
+							 step_ns, limit_bytes)
 			   : raftfs_set_window(cli->fs, window_ns, step_ns);
 
 	return err == RFS_ERR_OK ? CLI_OK : cli_fail("window", err);
@@ -388,9 +430,9 @@ static int window(struct cli *cli, char **operands,
 	if (operands[0] == NULL && options->step_ns != 0)
 		return cli_usage("snapshot",
 				 "snapshot window: LENGTH is missing");
-	const int status =
-		operands[0] ? set_window(cli, operands[0], options->step_ns)
-			    : CLI_OK;
+	const int status = operands[0]
+				   ? set_window(cli, operands, options->step_ns)
+				   : CLI_OK;
 
 	if (status != CLI_OK)
 		return status;
@@ -435,7 +477,7 @@ static const struct verb {
 	{"create", create, 1, 1},
 	{"remove", remove_each, 1, INT32_MAX},
 	{"restore", restore, 1, 2},
-	{"window", window, 0, 1},
+	{"window", window, 0, 3},
 	{"forget", forget, 0, 0},
 	{"schedule", schedule, 0, SCHEDULE_KINDS},
 	{"run", run, 0, 0},

@@ -407,6 +407,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_DEFAULT_WINDOW:
 	case COMMAND_FORGET:
 	case COMMAND_THIN_WINDOW:
+	case COMMAND_LIMITED_WINDOW:
+	case COMMAND_SHORTEN_WINDOW:
+	case COMMAND_PIN_WINDOW:
 	case COMMAND_UNDO_POINT:
 		/* These commands affect only snapshots and other past states. A
 		 * read of a past state waits for all commands anyway. */

@@ -459,13 +459,21 @@ void catalog_set_place(struct kv *kv, uint64_t chunk,
 	       (struct bytes){image, sizeof(image)});
 }
 
+bool catalog_is_waiting(struct kv *kv, uint64_t chunk)
+{
+	struct bytes value;
+	struct key key;
+
+	return kv_get(kv, key_number(&key, KEY_WAITING, chunk), &value) ==
+	       RFS_ERR_OK;
+}
+
 void catalog_set_waiting(struct kv *kv, uint64_t chunk, bool waits)
 {
-	struct key room;
-	const struct bytes key = key_number(&room, KEY_WAITING, chunk);
-	struct bytes value;
+	struct key key;
 
-	mark(kv, key, kv_get(kv, key, &value) == RFS_ERR_OK, waits);
+	mark(kv, key_number(&key, KEY_WAITING, chunk),
+	     catalog_is_waiting(kv, chunk), waits);
 }
 
 uint32_t catalog_contents(struct kv *kv, uint64_t id,

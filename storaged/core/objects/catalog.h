@@ -136,6 +136,8 @@ RFS_MUST_USE enum rfs_err catalog_find(struct kv *kv, uint64_t chunk,
  * that this node need not keep it. The answer may be wrong if `kv` lags behind
  * the log. */
 bool catalog_may_evict(struct kv *kv, uint64_t chunk);
+/* Returns true if the chunk waits for its upload. */
+bool catalog_is_waiting(struct kv *kv, uint64_t chunk);
 
 /* Each of these iterators replaces its last argument with the next item; start
  * with a zeroed argument. They return false at the end, or if kv has failed. */

@@ -30,6 +30,8 @@ enum key_kind {
 	KEY_CLAIM = 'H',
 	/* [0, public key] an invitation to join (invitations.h) */
 	KEY_INVITATION = 'I',
+	/* [session] the past states that the session has pinned (pins.h) */
+	KEY_WINDOW_PIN = 'J',
 	/* [quota and unit, client] how far that client has exceeded the quota's
 	 * limit (overdraft.h) */
 	KEY_DEBT = 'K',

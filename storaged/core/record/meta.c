@@ -83,6 +83,37 @@ static void write_history(struct writer *w, const struct meta_history *history)
 #define META_DEFAULT	   (1u << 22)
 #define META_DEFAULT_BYTES 16u
 
+/* With this flag, history.limit_bytes and the fields after it come next. */
+#define META_PINS	(1u << 23)
+#define META_PINS_BYTES 40u
+
+static bool has_pins_part(const struct meta_history *history)
+{
+	return history->limit_bytes || history->pinned_from_ns ||
+	       history->shortened.time_ns;
+}
+
+static void read_pins_part(struct reader *r, struct meta_history *history)
+{
+	history->limit_bytes = reader_u64le(r);
+	history->pinned_from_ns = (int64_t)reader_u64le(r);
+	history->pinned_until_ns = (int64_t)reader_u64le(r);
+	history->shortened.time_ns = (int64_t)reader_u64le(r);
+	history->shortened.cause = reader_u32le(r);
+	history->shortened.node = reader_u32le(r);
+}
+
+static void write_pins_part(struct writer *w,
+			    const struct meta_history *history)
+{
+	writer_u64le(w, history->limit_bytes);
+	writer_u64le(w, (uint64_t)history->pinned_from_ns);
+	writer_u64le(w, (uint64_t)history->pinned_until_ns);
+	writer_u64le(w, (uint64_t)history->shortened.time_ns);
+	writer_u32le(w, history->shortened.cause);
+	writer_u32le(w, history->shortened.node);
+}
+
 enum rfs_err meta_image(struct kv *kv, struct bytes *image)
 {
 	struct key key;
@@ -144,6 +175,11 @@ enum rfs_err meta_decode(struct bytes value, struct meta *meta)
 		meta->history.default_until_ns = (int64_t)reader_u64le(&r);
 		meta->history.record_bytes = reader_u64le(&r);
 	}
+	if (version & META_PINS) {
+		version &= ~META_PINS;
+		value.bytes -= META_PINS_BYTES;
+		read_pins_part(&r, &meta->history);
+	}
 	if (version > META_VERSION)
 		return RFS_ERR_VERSION;
 	if (version == 0 || value.bytes != image_bytes(version))
@@ -194,7 +230,7 @@ void meta_save(struct kv *kv, const struct meta *meta)
 {
 	uint8_t image[META_IMAGE_BYTES + META_SHIFTED_BYTES +
 		      META_BOUNDED_BYTES + SHIFTLINE_BYTES + META_DATED_BYTES +
-		      META_DEFAULT_BYTES];
+		      META_DEFAULT_BYTES + META_PINS_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -209,6 +245,7 @@ void meta_save(struct kv *kv, const struct meta *meta)
 			(meta->filetime.line.serial ? META_STEERED : 0) |
 			(meta->history.era_ns ? META_DATED : 0) |
 			(meta->history.default_until_ns ? META_DEFAULT : 0) |
+			(has_pins_part(&meta->history) ? META_PINS : 0) |
 			(meta->has_catalog ? META_CATALOG : 0) |
 			(meta->keeps_quotas ? META_KEEPS_QUOTAS : 0) |
 			(meta->bounded ? META_BOUNDED : 0));
@@ -228,6 +265,8 @@ void meta_save(struct kv *kv, const struct meta *meta)
 		writer_u64le(&w, (uint64_t)meta->history.default_until_ns);
 		writer_u64le(&w, meta->history.record_bytes);
 	}
+	if (has_pins_part(&meta->history))
+		write_pins_part(&w, &meta->history);
 	writer_u64le(&w, meta->applied_index);
 	writer_u64le(&w, meta->term);
 	writer_u64le(&w, meta->epoch);

@@ -45,6 +45,19 @@ struct meta_history {
 	/* The size of the old record values that are saved for past states
 	 * while the default retention period applies (undo.h). */
 	uint64_t record_bytes;
+	/* The most file data that the default window may keep; 0 if the
+	 * administrator has set no limit. */
+	uint64_t limit_bytes;
+	/* The range of log times that covers all pins (pins.h). Both are 0 if
+	 * there is no pin. */
+	int64_t pinned_from_ns, pinned_until_ns;
+	/* The last time that the default window has lost its oldest part. All
+	 * zero if that has not happened since the window was set. */
+	struct meta_shortening {
+		int64_t time_ns; /* cluster time */
+		uint32_t cause;	 /* enum give_way_cause */
+		uint32_t node;	 /* the node whose disk was short, or 0 */
+	} shortened;
 };
 
 struct meta {

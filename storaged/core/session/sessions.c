@@ -16,6 +16,7 @@
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/record/deferred.h"
 #include "storaged/core/session/profiles.h"
+#include "storaged/core/snapshot/pins.h"
 
 #define ANSWER_MAX_BYTES (4 + 8 + 8 + 1 + 8 + 8 + INODE_IMAGE_BYTES)
 
@@ -243,6 +244,7 @@ static void session_end(struct apply *a, uint64_t session)
 	orphan_acks_remove(a, session);
 	locks_end_session(a, session);
 	delegations_end_session(a, session);
+	pins_end_session(a, session);
 	orphans_end_session(a, session);
 	answers_forget(a, session, UINT64_MAX);
 	profiles_forget(a->kv, session);
@@ -357,6 +359,7 @@ static void end_in_steps(struct apply *a, uint64_t session)
 	orphan_acks_remove(a, session);
 	locks_end_session(a, session);
 	delegations_end_session(a, session);
+	pins_end_session(a, session);
 	kv_del(a->kv, key_number(&key, KEY_SESSION, session));
 	a->meta.session_count--;
 	let_go_in_steps(a, session);

@@ -9,10 +9,12 @@
 #include "common/pastino.h"
 #include "common/undo_point.h"
 #include "common/units.h"
-#include "storaged/core/command_fields.h"
 #include "storaged/core/time/entrytime.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/lapsed.h"
+
+/* An idle cluster ends expired states of the default window this rarely. */
+#define IDLE_EXPIRY_NS (3600 * NS_PER_SEC)
 
 /* --- beginning --- */
 
@@ -226,7 +228,8 @@ static void expire_undo_point(struct apply *a)
  *
  * A moment expires when the next moment is window_ns old, both by log time and
  * by cluster time. Log time is checked so that a step of cluster time ends
- * nothing early. Cluster time is checked because it may run more slowly.
+ * nothing early. Cluster time is checked because it may run more slowly. A pin
+ * delays the end, but only for as long as an undo point may live.
  */
 static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 			 int64_t first_ns)
@@ -235,6 +238,9 @@ static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 
 	if (!first_ns || !history->window_ns || first_ns < history->since_ns)
 		return first_ns;
+	const int64_t life_ns = units_add_sat(
+		history->window_ns,
+		pins_cover(meta, first_ns) ? UNDO_POINT_AGE_MAX_NS : 0);
 	struct moment next = {.ts_ns = moment_after(kv, KEY_WINDOW, first_ns)};
 
 	if (!next.ts_ns)
@@ -242,14 +248,14 @@ static int64_t leaves_ns(struct kv *kv, const struct meta *meta,
 				       .time_ns = due_time_ns(history)};
 	else if (!history->era_ns || next.ts_ns < history->era_ns ||
 		 moment_load(kv, next.ts_ns, &next) != RFS_ERR_OK)
-		return units_add_sat(next.ts_ns, history->window_ns);
+		return units_add_sat(next.ts_ns, life_ns);
 	if (!next.ts_ns)
 		return 0;
 	const int64_t next_ns = units_add_sat(
 		next.time_ns, meta->ts_ns - history_time_ns(meta));
 
 	return units_add_sat(next_ns > next.ts_ns ? next_ns : next.ts_ns,
-			     history->window_ns);
+			     life_ns);
 }
 
 static void move_window(struct apply *a, uint32_t budget)
@@ -286,7 +292,8 @@ void history_end(struct apply *a, struct undo_writer *writer, bool idle)
 	uint32_t budget = idle ? HISTORY_REAP_IDLE : HISTORY_REAP_BUSY;
 
 	CHECK(a->kv == &writer->kv);
-	if (a->command->op == COMMAND_THIN_WINDOW)
+	if (a->command->op == COMMAND_THIN_WINDOW ||
+	    a->command->op == COMMAND_SHORTEN_WINDOW)
 		budget = HISTORY_REAP_THIN;
 	a->kv = writer->below;
 	if (writer->kv.failed)
@@ -434,6 +441,9 @@ static void set_kind(struct apply *a, bool is_default)
 {
 	int64_t *until_ns = &a->meta.history.default_until_ns;
 
+	a->meta.history.limit_bytes =
+		is_default ? command_window(a->command).limit_bytes : 0;
+	a->meta.history.shortened = (struct meta_shortening){0};
 	if (is_default)
 		*until_ns = INT64_MAX;
 	else if (*until_ns == INT64_MAX)
@@ -454,7 +464,8 @@ enum rfs_err history_set_window(struct apply *a)
 		return RFS_ERR_OK;
 	}
 	if (step_ns < HISTORY_STEP_MIN_NS || step_ns > window_ns ||
-	    window_ns / step_ns > HISTORY_STEPS_MAX)
+	    (window_ns / step_ns > HISTORY_STEPS_MAX &&
+	     a->command->op != COMMAND_LIMITED_WINDOW))
 		return RFS_ERR_RANGE;
 	if (!has_numbers(&a->meta))
 		return RFS_ERR_FULL;
@@ -462,7 +473,7 @@ enum rfs_err history_set_window(struct apply *a)
 		history->since_ns = a->ts_ns;
 	history->window_ns = window_ns;
 	history->step_ns = step_ns;
-	set_kind(a, a->command->op == COMMAND_DEFAULT_WINDOW);
+	set_kind(a, a->command->op != COMMAND_SET_WINDOW);
 	struct moment moment = present(a);
 
 	begin_moment(a, &moment);
@@ -486,10 +497,19 @@ static void begin_at(struct apply *a, int64_t ts_ns)
 	extend_window(a, &moment);
 }
 
+/* Like begin_at(), but pinned states stay. */
+static void give_up_before(struct apply *a, int64_t ts_ns)
+{
+	const int64_t pinned_ns = a->meta.history.pinned_from_ns;
+
+	begin_at(a, pinned_ns && pinned_ns < ts_ns ? pinned_ns : ts_ns);
+}
+
 enum rfs_err history_forget(struct apply *a)
 {
 	if (a->command->user.uid != 0)
 		return RFS_ERR_PERM;
+	a->meta.history.shortened = (struct meta_shortening){0};
 	if (a->meta.history.window_ns)
 		begin_at(a, INT64_MAX);
 	return RFS_ERR_OK;
@@ -545,7 +565,7 @@ static bool take_item(struct apply *a, struct reader *r)
 		return false;
 	if (older_ns)
 		return thin_out(a, older_ns, ts_ns);
-	begin_at(a, newer_ns);
+	give_up_before(a, newer_ns);
 	return true;
 }
 
@@ -558,7 +578,25 @@ enum rfs_err history_thin_window(struct apply *a)
 	reader_init(&r, a->command->data.data, a->command->data.bytes);
 	while (reader_left(&r) > 0)
 		a->result->value += take_item(a, &r);
-	begin_at(a, (int64_t)a->command->offset);
+	give_up_before(a, (int64_t)a->command->offset);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err history_shorten_window(struct apply *a)
+{
+	struct meta_history *history = &a->meta.history;
+	const int64_t since_ns = history->since_ns;
+
+	if (a->command->flags & COMMAND_END_PINS)
+		pins_end_all(a);
+	if (!history_is_default(&a->meta))
+		return RFS_ERR_OK;
+	give_up_before(a, (int64_t)a->command->offset);
+	if (history->since_ns != since_ns)
+		history->shortened = (struct meta_shortening){
+			.time_ns = time_ns(a),
+			.cause = (uint32_t)a->command->target,
+			.node = a->command->node};
 	return RFS_ERR_OK;
 }
 
@@ -573,15 +611,16 @@ bool history_is_clearing(struct kv *kv, const struct meta *meta)
 }
 
 /* Returns the log time at which the retention window needs a log entry to drop
- * its oldest state; 0 for never. If no administrator has set the window, it
- * asks for no future entry, so that an idle cluster writes nothing. Its states
- * then expire only when entries come for other reasons (V13). */
+ * its oldest state; 0 for never. Other entries drop the states of the default
+ * window on time. Without them, it asks for one entry an hour at most (V13). */
 static int64_t window_work_ns(struct kv *kv, const struct meta *meta)
 {
 	const int64_t end_ns =
 		leaves_ns(kv, meta, moment_after(kv, KEY_WINDOW, 0));
+	const int64_t idle_ns = units_add_sat(meta->ts_ns, IDLE_EXPIRY_NS);
+	const bool may_wait = history_is_default(meta) && end_ns > meta->ts_ns;
 
-	return history_is_default(meta) && end_ns > meta->ts_ns ? 0 : end_ns;
+	return may_wait && end_ns < idle_ns ? idle_ns : end_ns;
 }
 
 int64_t history_work_ns(struct kv *kv, const struct meta *meta)

@@ -21,11 +21,13 @@
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H
 #define RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H
 
+#include "storaged/core/command_fields.h"
+#include "storaged/core/snapshot/pins.h"
 #include "storaged/core/snapshot/undo.h"
 
 #define HISTORY_SNAPSHOTS_MAX 65536u
-/* The most intervals that the retention window may have. One past state can be
- * saved in each. */
+/* The most intervals that a retention window may have, unless it gets coarser
+ * with age. One past state can be saved in each interval. */
 #define HISTORY_STEPS_MAX   3000000
 #define HISTORY_STEP_MIN_NS INT64_C(100000000)
 
@@ -46,8 +48,7 @@ static inline bool history_is_needed(const struct apply *a)
 	return a->meta.history.moment_count ||
 	       a->command->op == COMMAND_SNAPSHOT ||
 	       a->command->op == COMMAND_UNDO_POINT ||
-	       a->command->op == COMMAND_SET_WINDOW ||
-	       a->command->op == COMMAND_DEFAULT_WINDOW;
+	       command_sets_window(a->command->op);
 }
 
 /* Returns true if the retention window is the default one, which no
@@ -78,18 +79,21 @@ enum rfs_err history_remove_snapshot(struct apply *a);
 enum rfs_err history_set_window(struct apply *a);
 enum rfs_err history_forget(struct apply *a);
 enum rfs_err history_thin_window(struct apply *a);
+enum rfs_err history_shorten_window(struct apply *a);
 enum rfs_err history_undo_point(struct apply *a);
 
 /* Returns true if COMMAND_THIN_WINDOW may drop this past state (moment) before
  * the retention period is over. A moment with a name stays, because dropping it
  * would free nothing. A moment also stays if it records a step of cluster time,
  * or is from before the clock was last set back. A search by time needs those
- * moments to warn the user that the clock has jumped (V6). */
+ * moments to warn the user that the clock has jumped (V6). And a pinned moment
+ * stays. */
 static inline bool history_may_thin(const struct meta *meta,
 				    const struct moment *moment)
 {
 	return !moment->name[0] && !moment->stepped_from_ns &&
-	       moment->era_ns == meta->history.era_ns;
+	       moment->era_ns == meta->history.era_ns &&
+	       !pins_cover(meta, moment->ts_ns);
 }
 
 /* Applies COMMAND_DATE_MOMENTS: new past states are dated by cluster time

@@ -4,6 +4,7 @@
  *
  *	undo records --> present extents --> chunks that have changed --> done
  */
+#include "storaged/core/objects/catalog.h"
 #include "storaged/core/snapshot/unshared.h"
 
 #include <stdlib.h>
@@ -35,6 +36,7 @@ struct chunk {
 	struct table_link link;
 	uint64_t id;
 	uint32_t bytes;
+	bool is_unsent; /* the chunk waits for its upload */
 	uint32_t count, capacity;
 	/* The number of extents that use the chunk, according to its record. */
 	uint64_t expected;
@@ -86,6 +88,8 @@ struct unshared {
 	/* The bytes that only unnamed past states use (WINDOW), and that are in
 	 * small chunks which came inside log entries. */
 	uint64_t inline_bytes;
+	/* Likewise, the bytes in whole chunks that wait for their upload. */
+	uint64_t unsent_bytes;
 	uint32_t use_count, uses_max;
 	/* Chunks that several extents use may be sampled: only one in `stride`
 	 * of them is counted. With 1, all are counted. */
@@ -116,6 +120,14 @@ static void credit(struct unshared *u, int64_t owner, uint64_t chunk_id,
 	}
 	free(sum);
 	u->lacks_memory = true;
+}
+
+static void credit_whole(struct unshared *u, int64_t owner,
+			 const struct chunk *chunk, uint64_t bytes)
+{
+	if (owner == WINDOW && chunk->is_unsent)
+		u->unsent_bytes += bytes;
+	credit(u, owner, chunk->id, bytes);
 }
 
 static int use_order(const void *left, const void *right)
@@ -191,7 +203,7 @@ static void settle(struct unshared *u, struct chunk *chunk)
 	if (owner == SHARED)
 		credit_parts(u, chunk);
 	else
-		credit(u, owner, chunk->id, chunk->bytes * u->stride);
+		credit_whole(u, owner, chunk, chunk->bytes * u->stride);
 	drop(u, chunk);
 }
 
@@ -246,17 +258,23 @@ static void add_use(struct unshared *u, struct chunk *chunk,
 }
 
 /* Returns NULL if out of memory. */
-static struct chunk *add_chunk(struct unshared *u, uint64_t id,
-			       const struct query_chunk *record)
+static struct chunk describe(struct kv *kv, uint64_t id,
+			     const struct query_chunk *record)
+{
+	return (struct chunk){.id = id,
+			      .bytes = record->bytes,
+			      .is_unsent = catalog_is_waiting(kv, id),
+			      .expected =
+				      (uint64_t)record->refs + record->kept};
+}
+
+static struct chunk *add_chunk(struct unshared *u, const struct chunk *model)
 {
 	struct chunk *chunk = malloc(sizeof(*chunk));
 
 	if (chunk == NULL)
 		return NULL;
-	*chunk = (struct chunk){.id = id,
-				.bytes = record->bytes,
-				.expected =
-					(uint64_t)record->refs + record->kept};
+	*chunk = *model;
 	if (table_add(&u->chunks, chunk, &chunk->link, &chunk->id))
 		return chunk;
 	free(chunk);
@@ -377,14 +395,20 @@ static void take_saved(struct unshared *u, struct kv *kv,
 	struct chunk *chunk = table_find(&u->chunks, id);
 	struct query_chunk record;
 
-	if (chunk != NULL)
+	if (chunk != NULL) {
 		add_use(u, chunk, &saved->extent, owner_of(u, kv, saved));
-	else if (chunkmap_chunk(kv, id, &record) != RFS_ERR_OK)
+		return;
+	}
+	if (chunkmap_chunk(kv, id, &record) != RFS_ERR_OK) {
 		kv_corrupt(kv);
-	else if (record.refs == 0 && record.kept == 1)
-		credit(u, owner_of(u, kv, saved), id, record.bytes);
+		return;
+	}
+	const struct chunk found = describe(kv, id, &record);
+
+	if (record.refs == 0 && record.kept == 1)
+		credit_whole(u, owner_of(u, kv, saved), &found, found.bytes);
 	else if (is_sampled(u, id))
-		add_use(u, add_chunk(u, id, &record), &saved->extent,
+		add_use(u, add_chunk(u, &found), &saved->extent,
 			owner_of(u, kv, saved));
 }
 
@@ -485,6 +509,11 @@ uint64_t unshared_window_bytes(const struct unshared *u)
 uint64_t unshared_window_inline_bytes(const struct unshared *u)
 {
 	return u->inline_bytes;
+}
+
+uint64_t unshared_window_unsent_bytes(const struct unshared *u)
+{
+	return u->unsent_bytes;
 }
 
 bool unshared_is_estimate(const struct unshared *u)

@@ -37,6 +37,8 @@ uint64_t unshared_window_bytes(const struct unshared *u);
 /* Returns the part of unshared_window_bytes() that is in inline chunks: small
  * pieces of data that came inside their log entry. */
 uint64_t unshared_window_inline_bytes(const struct unshared *u);
+/* Returns the part that is in whole chunks which the object store lacks. */
+uint64_t unshared_window_unsent_bytes(const struct unshared *u);
 
 /* Returns true if the walk used a sample, or noticed that a chunk changed
  * meanwhile. */

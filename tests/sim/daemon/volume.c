@@ -597,7 +597,7 @@ ssize_t read_without_waiting(int fd, const struct iovec *parts, int count,
 /* The checks open chunks and packs too, and always have room. */
 int report_space(int fd, struct statvfs *space)
 {
-	const struct volume *volume = own_volume();
+	struct volume *volume = own_volume();
 
 	if (fd < 0) {
 		errno = EBADF;
@@ -607,7 +607,11 @@ int report_space(int fd, struct statvfs *space)
 				  .f_blocks = TOTAL_BLOCKS};
 	if (!volume || volume->low_until_ns <= task_current()->world->now_ns)
 		space->f_bavail = TOTAL_BLOCKS / 2;
-	if (volume && volume->small_bytes)
+	if (volume && volume->small_bytes) {
 		space->f_blocks = volume->small_bytes / BLOCK_BYTES;
+		space->f_bavail = volume->free_bytes / BLOCK_BYTES;
+	}
+	if (volume && space->f_bavail != TOTAL_BLOCKS / 2)
+		volume->was_short = true;
 	return 0;
 }

@@ -31,9 +31,11 @@ struct volume {
 	 * storage.reserve. */
 	int64_t low_until_ns;
 	int64_t full_until_ns; /* until then, no file can grow */
-	/* A smaller size that the disk reports, to test limits; 0 for the usual
-	 * size. */
-	uint64_t small_bytes;
+	/* The size and the free space that the disk reports instead of the
+	 * usual figures; 0 for those. */
+	uint64_t small_bytes, free_bytes;
+	/* True if the disk has ever reported other figures than the usual. */
+	bool was_short;
 	bool fails_sync; /* the next sync fails with EIO */
 	/* True if a disk call has failed, or a stored record was damaged. */
 	bool had_errors;

@@ -90,7 +90,7 @@ static void on_user_wakes(void *ctx)
 	const struct fs_tree *tree = fsorder_present(load->order);
 
 	if (load->window && world_chance(world, 0.01))
-		op = fswindow_draw(world);
+		op = fswindow_draw(load->window);
 	else if (!only_reads(load) && world_chance(world, 0.5))
 		op = fsdraw_change(world, tree);
 	else if (load->has_changed && world_chance(world, 0.5))

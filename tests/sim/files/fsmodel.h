@@ -65,6 +65,7 @@ struct fs_op {
 	uint32_t name, other_name;
 	uint32_t flags;
 	uint64_t offset, other_offset, length;
+	uint64_t limit_bytes; /* of a default window; 0 is no limit */
 	/* The bytes to write. Never empty in an operation that uses this field.
 	 */
 	struct bytes data;

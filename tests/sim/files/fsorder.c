@@ -9,6 +9,7 @@
 #include "common/pastino.h"
 #include "common/undo_point.h"
 #include "storaged/core/snapshot/history.h"
+#include "tests/sim/daemon/daemons.h"
 #include "tests/sim/facts.h"
 #include "tests/sim/files/fswire.h"
 #include "tests/sim/replica.h"
@@ -27,7 +28,9 @@ struct fsorder {
 	struct replica replica;
 	struct meta before;    /* the entry that is being followed */
 	uint64_t window_index; /* of the last entry that set the window */
-	uint32_t seen; /* the newest version of any finished operation */
+	bool has_risen;
+	bool had_limit; /* a default window has had a limit of bytes */
+	uint32_t seen;	/* the newest version of any finished operation */
 	uint32_t version_count, change_count, session_count;
 	const struct fs_tree *versions[CALLS_MAX + 1];
 	struct fs_call *changes[CALLS_MAX];
@@ -153,6 +156,14 @@ static bool check_yielding(struct fsorder *order, const struct command *command)
 	return true;
 }
 
+static bool has_lacked_room(const struct fsorder *order)
+{
+	for (uint32_t i = 0; i < order->world->node_count; i++)
+		if (daemon_of(&order->world->nodes[i])->volume.was_short)
+			return true;
+	return order->had_limit || order->before.has_catalog;
+}
+
 static void follow_window(struct fsorder *order, struct kv *kv,
 			  const struct command *command,
 			  const struct machine_result *result)
@@ -160,10 +171,12 @@ static void follow_window(struct fsorder *order, struct kv *kv,
 	const struct meta before = order->before;
 
 	CHECK(meta_load(kv, &order->before) == RFS_ERR_OK);
-	if (command->op == COMMAND_SET_WINDOW ||
-	    command->op == COMMAND_DEFAULT_WINDOW)
+	order->has_risen |= command->rise == COMMAND_VERSION;
+	order->had_limit |= order->before.history.limit_bytes > 0;
+	if (command_sets_window(command->op))
 		order->window_index = order->replica.applied;
-	if (command->op != COMMAND_THIN_WINDOW)
+	if (command->op != COMMAND_THIN_WINDOW &&
+	    command->op != COMMAND_SHORTEN_WINDOW)
 		return;
 	const bool has_shortened =
 		before.history.since_ns != order->before.history.since_ns;
@@ -172,6 +185,10 @@ static void follow_window(struct fsorder *order, struct kv *kv,
 		world_cover(order->world, COVER_WINDOW_THINNED);
 	else if (has_shortened)
 		world_cover(order->world, COVER_WINDOW_SHORTENED);
+	if (!has_lacked_room(order) && (result->value || has_shortened))
+		world_violate(order->world, 0, "window-has-room",
+			      "entry %" PRIu64 " takes moments from it",
+			      order->replica.applied);
 	if (!history_is_default(&before) && (result->value || has_shortened))
 		world_violate(order->world, 0, "window-of-admin",
 			      "entry %" PRIu64 " takes moments from it",
@@ -346,4 +363,9 @@ void fsorder_session(struct fsorder *order, uint32_t node, uint64_t session,
 		      "answers with session %" PRIu64
 		      ", which was not opened for this request",
 		      session);
+}
+
+bool fsorder_has_risen(const struct fsorder *order)
+{
+	return order->has_risen;
 }

@@ -17,9 +17,10 @@
  *  false-refusal         a change that was answered "did not happen" never does
  *  undo-oldest-first     a node that lacks room removes the oldest undo point
  *  window-first          and only when the default window shows nothing older
- *  window-of-admin       no node thins a window that an administrator has set
- *  own-session           a new session was made for this request, and is given
- *                        to no other
+ *  window-has-room       no tree of the default window leaves early unless a
+ * disk was short, or the window has a limit or a bucket window-of-admin no node
+ * thins a window that an administrator has set own-session           a new
+ * session was made for this request, and is given to no other
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSORDER_H
 #define RAFTFS_TESTS_SIM_FILES_FSORDER_H
@@ -81,5 +82,8 @@ void fsorder_refused(struct fsorder *order, struct fs_call *call, uint32_t node,
  * log was committed up to after_index when the request was sent. */
 void fsorder_session(struct fsorder *order, uint32_t node, uint64_t session,
 		     uint64_t after_index);
+
+/* Returns true once the log has raised the cluster to the newest version. */
+bool fsorder_has_risen(const struct fsorder *order);
 
 #endif

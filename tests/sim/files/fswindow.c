@@ -9,26 +9,26 @@
 #include "tests/sim/files/fsdraw.h"
 #include "tests/sim/files/fsdrill.h"
 
-#define DAY_NS		 (86400 * NS_PER_SEC)
-#define PUT_BYTES	 (60 * KIB)
-#define KEPT_BYTES	 (400 * KIB) /* worth a writer's wait */
-#define SMALL_DISK_BYTES MIB
+#define DAY_NS	    (86400 * NS_PER_SEC)
+#define PUT_BYTES   (60 * KIB)
+#define KEPT_BYTES  (400 * KIB) /* worth a writer's wait */
+#define LACK_BYTES  (100 * KIB) /* of full disks, below their reserve */
+#define LIMIT_BYTES (200 * KIB)
+/* The default reserve, and so little room that the window matters. That is a
+ * little more than a fifth of the smaller disk, and less of the larger one. */
+#define RESERVE_BYTES (64 * MIB)
+#define FREE_BYTES    (RESERVE_BYTES + 2 * MIB)
+#define SMALLER_BYTES (300 * MIB)
+#define LARGER_BYTES  (400 * MIB)
+#define WATCHED_NS    (4 * NS_PER_SEC)
 
 struct fswindow {
 	struct fsdrill drill;
 	int64_t next_put_ns;
 	bool wants_point;
+	bool limits;		    /* among the random faults */
+	struct meta_history before; /* when the disks last changed */
 };
-
-static void set_disks(struct world *world, uint64_t small_bytes, bool are_low)
-{
-	for (uint32_t i = 0; i < world->node_count; i++) {
-		struct volume *volume = &daemon_of(&world->nodes[i])->volume;
-
-		volume->small_bytes = small_bytes;
-		volume->low_until_ns = are_low ? INT64_MAX : 0;
-	}
-}
 
 struct fswindow *fswindow_new(struct fsorder *order)
 {
@@ -37,19 +37,23 @@ struct fswindow *fswindow_new(struct fsorder *order)
 
 	CHECK(window);
 	fsdrill_init(&window->drill, order, "window");
-	if (world_chance(world, 0.5))
-		set_disks(world, SMALL_DISK_BYTES / 4, false);
+	window->limits = world_chance(world, 0.5);
 	window->wants_point = world_chance(world, 0.5);
 	return window;
 }
 
-struct fs_op fswindow_draw(struct world *world)
+struct fs_op fswindow_draw(const struct fswindow *window)
 {
+	struct world *world = window->drill.world;
+	const bool limits =
+		window->limits && fsorder_has_risen(window->drill.order);
+
 	return (struct fs_op){.kind = world_chance(world, 0.8)
 					      ? FS_DEFAULT_WINDOW
 					      : FS_SET_WINDOW,
 			      .offset = HISTORY_STEP_MIN_NS,
-			      .length = world_chance(world, 0.9) ? DAY_NS : 0};
+			      .length = world_chance(world, 0.9) ? DAY_NS : 0,
+			      .limit_bytes = limits ? LIMIT_BYTES / 4 : 0};
 }
 
 /* --- the drill --- */
@@ -69,6 +73,27 @@ static struct seen look(const struct fswindow *window)
 	seen.has_work = history_work_ns(&kv, &seen.meta) != 0;
 	fsorder_end_read(window->drill.order);
 	return seen;
+}
+
+static void set_disks(struct fswindow *window, uint64_t total_bytes,
+		      uint64_t free_bytes)
+{
+	const struct world *world = window->drill.world;
+
+	window->before = look(window).meta.history;
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		struct volume *volume = &daemon_of(&world->nodes[i])->volume;
+
+		volume->small_bytes = total_bytes;
+		volume->free_bytes = free_bytes;
+		volume->low_until_ns = 0;
+	}
+}
+
+static bool has_freed(const struct fswindow *window)
+{
+	return look(window).meta.history.kept_bytes + LACK_BYTES <
+	       window->before.kept_bytes;
 }
 
 /* Repeats the operation until it has succeeded. */
@@ -104,7 +129,7 @@ static bool has_removed_snapshots(void *ctx)
 
 static void give_room(void *ctx)
 {
-	set_disks(((struct fswindow *)ctx)->drill.world, 0, false);
+	set_disks(ctx, 0, 0);
 }
 
 static bool is_on(void *ctx)
@@ -143,9 +168,37 @@ static bool has_point(void *ctx)
 					    .length = 10 * NS_PER_SEC});
 }
 
+static void leave_a_fifth(void *ctx)
+{
+	set_disks(ctx, SMALLER_BYTES, FREE_BYTES);
+}
+
+static bool has_kept_all(void *ctx)
+{
+	const struct fswindow *window = ctx;
+	struct world *world = window->drill.world;
+	const struct meta_history now = look(window).meta.history;
+
+	if (now.since_ns != window->before.since_ns ||
+	    now.moment_count < window->before.moment_count)
+		world_violate(world, 0, "window-keeps",
+			      "a tree has left, although a fifth is free");
+	return world->now_ns - window->drill.begun_ns > WATCHED_NS;
+}
+
+static void leave_less(void *ctx)
+{
+	set_disks(ctx, LARGER_BYTES, FREE_BYTES);
+}
+
+static bool has_left_room(void *ctx)
+{
+	return has_freed(ctx);
+}
+
 static void fill_disks(void *ctx)
 {
-	set_disks(((struct fswindow *)ctx)->drill.world, 0, true);
+	set_disks(ctx, LARGER_BYTES, RESERVE_BYTES - LACK_BYTES);
 }
 
 /* The write needs the window's room: the disks are full until that is free. */
@@ -154,7 +207,7 @@ static bool has_given_way(void *ctx)
 	struct fswindow *window = ctx;
 	struct fsdrill *drill = &window->drill;
 
-	if (look(window).meta.history.kept_bytes < KEPT_BYTES / 2)
+	if (has_freed(window))
 		give_room(window);
 	if (fsclient_error(drill->client) == RFS_ERR_NOSPC)
 		world_violate(drill->world, 0, "window-gives-way",
@@ -162,15 +215,13 @@ static bool has_given_way(void *ctx)
 	return fsdrill_has_written(drill);
 }
 
-static void shrink_disks(void *ctx)
+static bool is_limited(void *ctx)
 {
-	set_disks(((struct fswindow *)ctx)->drill.world, SMALL_DISK_BYTES,
-		  false);
-}
-
-static bool is_small(void *ctx)
-{
-	return look(ctx).meta.history.kept_bytes <= SMALL_DISK_BYTES / 5;
+	return has_done(ctx, (struct fs_op){.kind = FS_DEFAULT_WINDOW,
+					    .offset = HISTORY_STEP_MIN_NS,
+					    .length = DAY_NS,
+					    .limit_bytes = LIMIT_BYTES}) &&
+	       look(ctx).meta.history.kept_bytes <= LIMIT_BYTES;
 }
 
 bool fswindow_advance(struct fswindow *window)
@@ -180,10 +231,13 @@ bool fswindow_advance(struct fswindow *window)
 		{"window-off", NULL, is_off},
 		{"window-keeps", NULL, is_on},
 		{"window-keeps", NULL, keeps_much},
+		{"window-keeps", leave_a_fifth, has_kept_all},
+		{"window-margin", leave_less, has_left_room},
+		{"window-keeps", give_room, keeps_much},
 		{"window-keeps", NULL, has_point},
 		{"window-gives-way", fill_disks, has_given_way},
 		{"window-keeps", give_room, keeps_much},
-		{"window-limit", shrink_disks, is_small},
+		{"window-limit", NULL, is_limited},
 		{"window-off", give_room, is_off},
 		{NULL, NULL, NULL},
 	};

@@ -88,6 +88,10 @@ void fswire_encode(const struct fs_op *op, struct fswire_request *request)
 	    op->kind == FS_COPY || op->kind == FS_UNDO_POINT ||
 	    op->kind == FS_SET_WINDOW || op->kind == FS_DEFAULT_WINDOW)
 		message->length = op->length;
+	if (op->kind == FS_DEFAULT_WINDOW && op->limit_bytes > 0) {
+		message->op = OP(LIMITED_WINDOW);
+		message->cookie = op->limit_bytes;
+	}
 	if (op->kind == FS_PUNCH)
 		message->flags = FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE;
 	if (op->kind != FS_TRUNCATE)

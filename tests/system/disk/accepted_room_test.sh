@@ -12,7 +12,7 @@ for n in 1 2 3; do
 	mounts+=("$W/n$n/data")
 done
 start 1 2 3
-has_risen() { [[ $(rfs 1 status) == *'cluster version 31'* ]]; }
+has_risen() { [[ $(rfs 1 status) == *'cluster version 32'* ]]; }
 head -c 900000 /dev/urandom >"$W/source"
 mkdir "$W/mnt" && mounts+=("$W/mnt")
 mount_it() {

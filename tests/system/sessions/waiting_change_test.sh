@@ -12,7 +12,7 @@ extra_conf="storage { session_timeout = 10min }
 client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none }" node_conf 1 >"$W/n1/raftfs.conf"
 sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' "$W/n1/raftfs.conf" >"$conf"
 start 1
-has_risen() { [[ $(rfs 1 status) == *'cluster version 31'* ]]; }
+has_risen() { [[ $(rfs 1 status) == *'cluster version 32'* ]]; }
 wait_until 60 serving && wait_until 30 has_risen && mount_tree "$(sockets_from 1)" "$W/near" commit=0,hard &&
 	in_node 2 "$MOUNT" -o commit=300,hard "$conf" "$W/far" && rfs 1 mkdir /own &&
 	in_node 2 "$MOUNT" -o commit=300,exclusive,subdir=/own "$conf" "$W/owner" || exit 1

@@ -499,7 +499,15 @@ static void draw_other(struct mixed *m, struct command *c)
 		c->target = below(m, 2);
 		c->lease_ns = (int64_t)below(m, 10 * SECOND_NS);
 	}
-	if (c->op == COMMAND_SET_WINDOW || c->op == COMMAND_DEFAULT_WINDOW) {
+	if (c->op == COMMAND_PIN_WINDOW) {
+		c->target = below(m, meta.history.last_tag + 2);
+		c->flags = (uint32_t)below(m, 2);
+	}
+	if (c->op == COMMAND_SHORTEN_WINDOW) {
+		c->offset = (uint64_t)meta.ts_ns - below(m, 10 * SECOND_NS);
+		c->flags = (uint32_t)below(m, 2);
+	}
+	if (command_sets_window(c->op)) {
 		c->offset = HISTORY_STEP_MIN_NS;
 		c->length = below(m, 3) * 10 * SECOND_NS;
 	}
@@ -651,6 +659,9 @@ static const struct choice {
 	{COMMAND_REMOVE_SNAPSHOT, 3, draw_other},
 	{COMMAND_SET_WINDOW, 1, draw_other},
 	{COMMAND_DEFAULT_WINDOW, 1, draw_other},
+	{COMMAND_LIMITED_WINDOW, 1, draw_other},
+	{COMMAND_SHORTEN_WINDOW, 1, draw_other},
+	{COMMAND_PIN_WINDOW, 1, draw_other},
 	{COMMAND_FORGET, 1, draw_other},
 	{COMMAND_THIN_WINDOW, 2, draw_thinning},
 	{COMMAND_UNDO_POINT, 1, draw_other},

@@ -300,6 +300,7 @@ static void what_is_not_listed_is_refused(void **state)
 					     OP(REMOVE_SNAPSHOT),
 					     OP(SET_WINDOW),
 					     OP(DEFAULT_WINDOW),
+					     OP(LIMITED_WINDOW),
 					     OP(FORGET),
 					     OP(ACCESSED),
 					     OP(CLONE),

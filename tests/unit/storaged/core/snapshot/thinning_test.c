@@ -8,6 +8,7 @@
 
 #include "common/pastino.h"
 #include "common/units.h"
+#include "storaged/core/snapshot/give_way.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/thinning.h"
 #include "storaged/core/snapshot/timetravel.h"
@@ -15,13 +16,12 @@
 #include "tests/unit/storaged/rewriter.h"
 
 #define IMAGE_BYTES (10 * KIB)
-#define LIMIT_BYTES (4 * IMAGE_BYTES)
 #define DAY_NS	    (86400 * NS_PER_SEC)
 
 static void set_window(struct rewriter *r, enum command_op op)
 {
 	struct command open = {.op = COMMAND_OPEN_SESSION,
-			       .lease_ns = 10 * DAY_NS};
+			       .lease_ns = 100 * DAY_NS};
 	struct command date = {.op = COMMAND_DATE_MOMENTS};
 	struct command set = {.op = op, .length = DAY_NS, .offset = NS_PER_SEC};
 
@@ -49,13 +49,12 @@ static void clear_away(struct rewriter *r)
 }
 
 /* As a node does. */
-static void thin(struct rewriter *r, uint64_t limit_bytes, bool spares_worth)
+static void thin(struct rewriter *r, enum thinning_reach reach)
 {
 	static struct thinning thinning;
 
-	thinning = (struct thinning){.much_bytes = KIB,
-				     .spares_worth = spares_worth};
-	while (rewriter_meta(r).history.kept_bytes > limit_bytes) {
+	thinning_begin(&thinning, reach);
+	for (;;) {
 		const struct meta meta = rewriter_meta(r);
 		struct kv kv = testfs_begin_read(r->fs);
 		const enum thinning_result result =
@@ -63,8 +62,7 @@ static void thin(struct rewriter *r, uint64_t limit_bytes, bool spares_worth)
 		struct command command = thinning_command(&thinning);
 
 		testfs_end_read(r->fs);
-		assert_int_not_equal(result, THINNING_LAST);
-		if (result == THINNING_SPARED && spares_worth)
+		if (result == THINNING_DONE)
 			return;
 		if (result == THINNING_BUSY)
 			continue;
@@ -73,11 +71,6 @@ static void thin(struct rewriter *r, uint64_t limit_bytes, bool spares_worth)
 		thinning_applied(&thinning, r->fs->result.value);
 		clear_away(r);
 	}
-}
-
-static void thin_to(struct rewriter *r, uint64_t limit_bytes)
-{
-	thin(r, limit_bytes, false);
 }
 
 static enum rfs_err find(struct rewriter *r, int64_t at_ns,
@@ -101,55 +94,52 @@ static struct timetravel_answer found(struct rewriter *r, int64_t at_ns)
 	return answer;
 }
 
-/* Each step also deletes a file of the step before, if has_scratch. */
-static void overwrite(struct rewriter *r, uint64_t image, int steps,
-		      bool has_scratch)
+static void overwrite(struct rewriter *r, uint64_t image, int steps)
 {
 	for (int i = 0; i < steps; i++) {
 		rewriter_write(r, image, 0, NULL, IMAGE_BYTES);
-		if (has_scratch) {
-			rewriter_unlink(r, "scratch");
-			rewriter_create(r, "scratch");
-		}
 		end_step(r);
-		thin_to(r, LIMIT_BYTES);
+		thin(r, THINNING_GENTLY);
 	}
 }
 
-static void delete_amid_overwrites(struct rewriter *r, int file_count,
-				   bool has_scratch)
+static void assert_final(struct rewriter *r, int64_t at_ns, uint64_t ino)
 {
-	const uint64_t image = rewriter_create(r, "image");
-	uint64_t ino = 0;
-	char name[16], data[8];
-
-	rewriter_create(r, "scratch");
-	set_window(r, COMMAND_DEFAULT_WINDOW);
-	overwrite(r, image, 20, has_scratch);
-	for (int i = 0; i < file_count; i++) {
-		snprintf(name, sizeof(name), "%d", i);
-		ino = rewriter_create(r, name);
-		rewriter_write(r, ino, 0, "draft", 5);
-	}
-	end_step(r);
-	for (int i = 0; i < file_count; i++)
-		rewriter_write(r, ino - (uint64_t)i, 0, "final", 5);
-	const int64_t before_ns = end_step(r);
-
-	for (int i = 0; i < file_count; i++) {
-		snprintf(name, sizeof(name), "%d", i);
-		rewriter_unlink(r, name);
-	}
-	overwrite(r, image, 200, has_scratch);
-	const uint64_t tag = found(r, before_ns).moment.tag;
+	const uint64_t tag = found(r, at_ns).moment.tag;
+	char data[8];
 
 	assert_int_equal(rewriter_read(r, pastino_make(tag, ino), data, 8), 5);
 	assert_memory_equal(data, "final", 5);
 }
 
+/* The search of one moment takes several steps, because 100 other files have
+ * changed in it. */
 static void a_busy_image_spares_the_last_version_of_a_file(void **state)
 {
-	delete_amid_overwrites(*state, 1, false);
+	struct rewriter *r = *state;
+	const uint64_t image = rewriter_create(r, "image");
+	char name[16];
+
+	set_window(r, COMMAND_DEFAULT_WINDOW);
+	overwrite(r, image, 20);
+	for (int i = 0; i < 100; i++) {
+		snprintf(name, sizeof(name), "%d", i);
+		rewriter_create(r, name);
+	}
+	const uint64_t ino = rewriter_create(r, "file");
+
+	rewriter_write(r, ino, 0, "draft", 5);
+	end_step(r);
+	rewriter_write(r, ino, 0, "final", 5);
+	const int64_t before_ns = end_step(r);
+
+	for (uint64_t other = ino - 100; other < ino; other++)
+		rewriter_write(r, other, 0, "x", 1);
+	rewriter_unlink(r, "file");
+	overwrite(r, image, 200);
+	assert_final(r, before_ns, ino);
+	assert_in_range(rewriter_meta(r).history.kept_bytes, 0,
+			50 * IMAGE_BYTES);
 }
 
 static void so_it_does_for_a_file_from_before_the_window(void **state)
@@ -157,95 +147,164 @@ static void so_it_does_for_a_file_from_before_the_window(void **state)
 	struct rewriter *r = *state;
 	const uint64_t image = rewriter_create(r, "image");
 	const uint64_t ino = rewriter_create(r, "old");
-	char data[8];
 
 	rewriter_write(r, ino, 0, "draft", 5);
-	rewriter_create(r, "first");
 	set_window(r, COMMAND_DEFAULT_WINDOW);
-	rewriter_unlink(r, "first"); /* so the oldest moment stays */
-	overwrite(r, image, 1, false);
+	overwrite(r, image, 1);
 	rewriter_write(r, ino, 0, "final", 5);
 	const int64_t before_ns = end_step(r);
 
 	rewriter_unlink(r, "old");
-	overwrite(r, image, 100, false);
-	const uint64_t tag = found(r, before_ns).moment.tag;
-
-	assert_int_equal(rewriter_read(r, pastino_make(tag, ino), data, 8), 5);
-	assert_memory_equal(data, "final", 5);
+	overwrite(r, image, 100);
+	assert_final(r, before_ns, ino);
 }
 
-static void a_large_folder_outlasts_scratch_files(void **state)
-{
-	delete_amid_overwrites(*state, 100, true);
-}
+#define STEPS 400
 
-static void assert_shows(struct rewriter *r, int64_t at_ns, uint64_t ino)
+/* Overwrites a file once in each pause_ns, for a window of a week. */
+static void make_steps(struct rewriter *r, int64_t pause_ns,
+		       int64_t times_ns[STEPS])
 {
-	const uint64_t tag = found(r, at_ns).moment.tag;
-	char data[8];
-
-	assert_int_equal(rewriter_read(r, pastino_make(tag, ino), data, 8), 5);
-}
-
-/* The oldest moment has no worth until the next one has gone. Both show the
- * first file. */
-static void only_moments_without_worth_go_if_asked(void **state)
-{
-	struct rewriter *r = *state;
+	struct command week = {.op = COMMAND_DEFAULT_WINDOW,
+			       .length = 7 * DAY_NS,
+			       .offset = NS_PER_SEC};
 	const uint64_t image = rewriter_create(r, "image");
-	const uint64_t first = rewriter_create(r, "first");
-
-	rewriter_write(r, first, 0, "first", 5);
-	rewriter_write(r, image, 0, NULL, IMAGE_BYTES);
-	set_window(r, COMMAND_DEFAULT_WINDOW);
-	rewriter_write(r, image, 0, NULL, IMAGE_BYTES);
-	const int64_t first_ns = end_step(r);
-
-	rewriter_unlink(r, "first");
-	end_step(r);
-	const uint64_t second = rewriter_create(r, "second");
-
-	rewriter_write(r, second, 0, "other", 5);
-	const int64_t second_ns = end_step(r);
-
-	rewriter_unlink(r, "second");
-	for (int i = 0; i < 50; i++) {
-		rewriter_write(r, image, 0, NULL, IMAGE_BYTES);
-		end_step(r);
-	}
-	thin(r, KIB, true);
-	assert_shows(r, first_ns, first);
-	assert_shows(r, second_ns, second);
-	assert_in_range(rewriter_meta(r).history.kept_bytes, 0,
-			2 * IMAGE_BYTES + KIB);
-}
-
-static void steps_get_coarser_with_their_age(void **state)
-{
-	struct rewriter *r = *state;
-	const uint64_t image = rewriter_create(r, "image");
-	int64_t times_ns[200];
 
 	set_window(r, COMMAND_DEFAULT_WINDOW);
-	for (int i = 0; i < 200; i++) {
+	assert_int_equal(rewriter_apply(r, &week), RFS_ERR_OK);
+	for (int i = 0; i < STEPS; i++) {
+		r->fs->ts_ns += pause_ns;
 		rewriter_write(r, image, 0, NULL, KIB);
 		times_ns[i] = end_step(r);
 	}
-	thin_to(r, 60 * KIB);
-	for (int i = 0; i < 200; i++) {
+}
+
+/* Returns how many of the times have lost their own tree. */
+static int count_coarse(struct rewriter *r, const int64_t times_ns[STEPS],
+			int64_t exact_ns, int64_t share)
+{
+	int count = 0;
+
+	for (int i = 0; i < STEPS; i++) {
 		const struct timetravel_answer answer = found(r, times_ns[i]);
+		const int64_t age_ns = r->fs->ts_ns - times_ns[i];
 		const bool is_own =
 			times_ns[i] - answer.moment.time_ns < 2 * NS_PER_SEC;
 
 		assert_int_equal(answer.behind_ns == 0, is_own);
 		assert_in_range(answer.behind_ns, 0,
-				(r->fs->ts_ns - times_ns[i]) / 4);
+				age_ns <= exact_ns ? 0 : age_ns / share);
+		count += !is_own;
 	}
-	thin_to(r, 5 * KIB);
-	assert_int_equal(find(r, times_ns[100], &(struct timetravel_answer){0}),
-			 RFS_ERR_NOENT);
-	assert_int_equal(found(r, times_ns[198]).behind_ns, 0);
+	return count;
+}
+
+static void steps_get_coarser_with_their_age(void **state)
+{
+	int64_t times_ns[STEPS];
+
+	make_steps(*state, 0, times_ns);
+	thin(*state, THINNING_AT_ONCE);
+	assert_in_range(count_coarse(*state, times_ns, 0, 4), 350, STEPS);
+}
+
+/* The steps span two days. */
+static void with_room_the_last_day_keeps_every_step(void **state)
+{
+	int64_t times_ns[STEPS];
+
+	make_steps(*state, 2 * DAY_NS / STEPS, times_ns);
+	thin(*state, THINNING_OLD);
+	assert_in_range(count_coarse(*state, times_ns, DAY_NS, 64), 100,
+			STEPS / 2);
+}
+
+static void shorten(struct rewriter *r, uint32_t flags)
+{
+	struct command all = {.op = COMMAND_SHORTEN_WINDOW,
+			      .offset = INT64_MAX,
+			      .flags = flags,
+			      .target = GIVE_WAY_CHUNK_DIR,
+			      .node = 2};
+
+	assert_int_equal(rewriter_apply(r, &all), RFS_ERR_OK);
+	clear_away(r);
+}
+
+static void pin(struct rewriter *r, int64_t at_ns, uint32_t flags)
+{
+	struct command command = {.op = COMMAND_PIN_WINDOW,
+				  .target = found(r, at_ns).moment.tag,
+				  .flags = flags};
+
+	assert_int_equal(rewriter_apply(r, &command), RFS_ERR_OK);
+}
+
+static bool is_gone(struct rewriter *r, int64_t at_ns)
+{
+	return find(r, at_ns, &(struct timetravel_answer){0}) == RFS_ERR_NOENT;
+}
+
+static void a_pin_keeps_its_trees_while_its_session_lives(void **state)
+{
+	struct rewriter *r = *state;
+	struct command end = {.op = COMMAND_END_SESSION};
+	int64_t times_ns[STEPS];
+
+	make_steps(r, 0, times_ns);
+	pin(r, times_ns[100], COMMAND_PIN_LATER);
+	thin(r, THINNING_AT_ONCE);
+	shorten(r, 0);
+	assert_true(is_gone(r, times_ns[99]));
+	for (int i = 100; i < STEPS; i++)
+		assert_int_equal(found(r, times_ns[i]).behind_ns, 0);
+	assert_int_equal(rewriter_meta(r).history.shortened.node, 2);
+	assert_int_equal(rewriter_meta(r).history.shortened.cause,
+			 GIVE_WAY_CHUNK_DIR);
+
+	pin(r, times_ns[200], 0);
+	thin(r, THINNING_AT_ONCE);
+	assert_int_equal(found(r, times_ns[200]).behind_ns, 0);
+	assert_in_range(rewriter_meta(r).history.moment_count, 3, 50);
+
+	assert_int_equal(rewriter_apply(r, &end), RFS_ERR_OK);
+	shorten(r, 0);
+	assert_true(is_gone(r, times_ns[200]));
+}
+
+static void a_writer_and_forget_end_pinned_trees(void **state)
+{
+	struct rewriter *r = *state;
+	struct command forget = {.op = COMMAND_FORGET};
+	int64_t times_ns[STEPS];
+
+	make_steps(r, 0, times_ns);
+	pin(r, times_ns[0], 0);
+	shorten(r, COMMAND_END_PINS);
+	assert_true(is_gone(r, times_ns[0]));
+
+	rewriter_create(r, "later");
+	const int64_t later_ns = end_step(r);
+
+	pin(r, later_ns, 0);
+	assert_int_equal(rewriter_apply(r, &forget), RFS_ERR_OK);
+	assert_true(is_gone(r, later_ns));
+	assert_int_equal(rewriter_meta(r).history.shortened.time_ns, 0);
+}
+
+static void a_pin_delays_the_expiry_by_a_day(void **state)
+{
+	struct rewriter *r = *state;
+	int64_t times_ns[STEPS];
+
+	make_steps(r, 0, times_ns);
+	pin(r, times_ns[0], 0);
+	r->fs->ts_ns += 7 * DAY_NS;
+	end_step(r);
+	assert_false(is_gone(r, times_ns[0]));
+	r->fs->ts_ns += DAY_NS;
+	end_step(r);
+	assert_true(is_gone(r, times_ns[0]));
 }
 
 /* Returns whether the moment has ended. */
@@ -318,16 +377,21 @@ static void no_node_thins_an_administrators_window(void **state)
 	found(*state, changed_ns);
 }
 
-static void an_idle_cluster_needs_no_entry(void **state)
+/* The steps span ten hours, and expire one after the other. */
+static void an_idle_cluster_needs_one_entry_an_hour(void **state)
 {
 	struct rewriter *r = *state;
-	int64_t stamps_ns[5];
+	int64_t times_ns[STEPS], due_ns;
+	int count = 0;
 
-	make_moments(r, COMMAND_DEFAULT_WINDOW, stamps_ns);
-	assert_int_equal(testfs_state(r->fs).history_work_ns, 0);
-	r->fs->ts_ns += DAY_NS;
-	end_step(r);
-	clear_away(r);
+	make_steps(r, 88 * NS_PER_SEC, times_ns);
+	for (; (due_ns = testfs_state(r->fs).history_work_ns) != 0; count++) {
+		assert_true(due_ns >= r->fs->ts_ns + 3600 * NS_PER_SEC);
+		r->fs->ts_ns = due_ns + 1;
+		assert_int_equal(testfs_apply_image(r->fs, NULL, 0),
+				 RFS_ERR_OK);
+	}
+	assert_in_range(count, 10, 12);
 	assert_int_equal(rewriter_meta(r).history.kept_bytes, 0);
 	assert_int_equal(rewriter_meta(r).history.record_bytes, 0);
 }
@@ -364,13 +428,15 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_busy_image_spares_the_last_version_of_a_file),
 		TEST(so_it_does_for_a_file_from_before_the_window),
-		TEST(a_large_folder_outlasts_scratch_files),
-		TEST(only_moments_without_worth_go_if_asked),
 		TEST(steps_get_coarser_with_their_age),
+		TEST(with_room_the_last_day_keeps_every_step),
+		TEST(a_pin_keeps_its_trees_while_its_session_lives),
+		TEST(a_writer_and_forget_end_pinned_trees),
+		TEST(a_pin_delays_the_expiry_by_a_day),
 		TEST(a_thinned_time_is_not_called_exact),
 		TEST(two_nodes_cannot_take_two_neighbours),
 		TEST(no_node_thins_an_administrators_window),
-		TEST(an_idle_cluster_needs_no_entry),
+		TEST(an_idle_cluster_needs_one_entry_an_hour),
 		TEST(the_count_leaves_out_what_a_snapshot_shows),
 	};
 
