@@ -10,10 +10,11 @@
 #include "storaged/disk/state.h"
 #include "storaged/log/submit.h"
 
-#define SLICE_NS   NS_PER_MS
-#define PAUSE_SEC  0.002
-#define REST_TIMES 20 /* of the time of a search that has found nothing more   \
-		       */
+#define SLICE_NS  NS_PER_MS
+#define PAUSE_SEC 0.002
+#define REST_TIMES                                                             \
+	20 /* of the time of a search that has found nothing more              \
+	    */
 #define OLD_NS	   (600 * NS_PER_SEC)
 #define PATIENT_NS NS_PER_SEC
 #define EMPTIED_NS NS_PER_SEC

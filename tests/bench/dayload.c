@@ -136,7 +136,7 @@ int main(int argc, char **argv)
 	make_tree(&old, make_dir(top, "old"), files / 10);
 	for (uint64_t moment = 0, removed = 0; moment < moments; moment++) {
 		CHECK(snapshot_window_set_default(fs, 86400 * NS_PER_SEC,
-						  NS_PER_SEC) == RFS_ERR_OK);
+						  NS_PER_SEC, 0) == RFS_ERR_OK);
 		CHECK(raftfs_append(fs, root, log, "line\n", 5) == RFS_ERR_OK);
 		work(&tree, &prng, moment);
 		while (moment > moments / 2 && removed < old.file_count &&

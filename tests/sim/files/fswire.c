@@ -89,7 +89,7 @@ void fswire_encode(const struct fs_op *op, struct fswire_request *request)
 	    op->kind == FS_SET_WINDOW || op->kind == FS_DEFAULT_WINDOW)
 		message->length = op->length;
 	if (op->kind == FS_DEFAULT_WINDOW && op->limit_bytes > 0) {
-		message->op = OP(LIMITED_WINDOW);
+		message->op = DISTRIBUTED_FS__FILE_OP__OP_LIMITED_WINDOW;
 		message->cookie = op->limit_bytes;
 	}
 	if (op->kind == FS_PUNCH)
