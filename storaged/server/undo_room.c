@@ -219,37 +219,32 @@ static bool keep_waiting(struct undo_room *room)
 	return false;
 }
 
-/* The figures of df lack the window's data on a full disk, and data that no
- * count has seen yet. */
-static bool window_may_cover(const struct undo_room *room, struct kv *kv,
-			     uint64_t bytes, uint64_t free_bytes)
-{
-	const struct snapshot_sizes_window window =
-		snapshot_sizes_of_window(room->space->sizes, kv);
-
-	return bytes <= MAX(free_bytes, window.bytes) + window.uncounted_bytes +
-				chunk_gc_waiting_bytes(room->chunk_gc);
-}
-
-/* False: nothing that could end would free so many bytes. */
-static bool note_lack(struct undo_room *room, uint64_t bytes)
+/* An fallocate goes by the figures of df, which count the default window as
+ * free unless a disk is full. They lack data that no count has seen yet, and
+ * chunks that await their deletion; for those it only has to wait. */
+static bool delays_fallocate(struct undo_room *room, uint64_t bytes)
 {
 	struct kv kv;
 
 	if (state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
 		return false;
 	const struct holders_space space = space_now(room->space, &kv);
-	const bool may_fit =
-		lasts(room->points_raw_ns) ||
-		moment_after(&kv, KEY_EXPIRING, 0) ||
-		window_may_cover(room, &kv, bytes, space.free_bytes);
+	const struct snapshot_sizes_window window =
+		snapshot_sizes_of_window(room->space->sizes, &kv);
+	const uint64_t coming_bytes =
+		window.uncounted_bytes + chunk_gc_waiting_bytes(room->chunk_gc);
+	const bool may_fit = lasts(room->points_raw_ns) ||
+			     moment_after(&kv, KEY_EXPIRING, 0) ||
+			     bytes <= window.bytes + coming_bytes;
 
 	state_end_read(room->space->state, &kv);
+	if (bytes <= space.free_bytes + coming_bytes)
+		return true;
 	if (!may_fit || bytes > space.total_bytes)
 		return false;
-	room->lack_bytes = bytes - MIN(bytes, space.free_bytes);
+	room->lack_bytes = bytes - space.free_bytes;
 	room->wanted_bytes = bytes;
-	return true;
+	return keep_waiting(room);
 }
 
 /* Failed disks refuse data like full ones, but no free space mends them. */
@@ -266,7 +261,7 @@ bool undo_room_make(struct undo_room *room, const struct command *command)
 	if (lacks_only_disks(room->space))
 		return false;
 	if (command != NULL && command->op == COMMAND_FALLOCATE)
-		return note_lack(room, command->length) && keep_waiting(room);
+		return delays_fallocate(room, command->length);
 	room->pausing_raw_ns = clock_raw_ns() + PAUSING_NS;
 	return keep_waiting(room);
 }

@@ -164,6 +164,7 @@ static bool choose(struct window_room *room, struct kv *kv,
 {
 	const enum give_way_step step = room->way.step;
 
+	room->has_chosen = false;
 	room->is_searching =
 		step <= GIVE_WAY_SHORTER && keep_searching(room, meta);
 	if (step == GIVE_WAY_PINS) {
@@ -179,7 +180,8 @@ static bool choose(struct window_room *room, struct kv *kv,
 	const enum thinning_result result =
 		room->is_searching ? search(room, kv, meta) : THINNING_DONE;
 
-	if (result == THINNING_CHOSEN)
+	room->has_chosen = result == THINNING_CHOSEN;
+	if (room->has_chosen)
 		*command = thinning_command(&room->thinning);
 	else if (result == THINNING_DONE && step == GIVE_WAY_SHORTER)
 		*command = shorten(room, kv, meta);
@@ -197,7 +199,8 @@ static void on_applied(void *ctx, enum rfs_err err,
 	room->is_searching &= err == RFS_ERR_OK;
 	if (err != RFS_ERR_OK)
 		return;
-	thinning_applied(&room->thinning, result->value);
+	if (room->has_chosen)
+		thinning_applied(&room->thinning, result->value);
 	advance(room);
 }
 

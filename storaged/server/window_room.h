@@ -35,6 +35,7 @@ struct window_room {
 
 	/* The search for past states that a coarser window can drop. */
 	bool is_searching;
+	bool has_chosen; /* the command under way has its result */
 	struct thinning thinning;
 	int64_t busy_ns; /* the time that the search has taken so far */
 	struct ev_timer next_slice;

@@ -61,12 +61,12 @@ static bool frees_little(const struct give_way_disk *disk, uint64_t free_bytes)
 
 /* A report from a peer may be a moment old, so a nearly full disk counts. */
 static bool refuses(const struct give_way_facts *facts,
-		    const struct give_way_disk *disk, uint64_t free_bytes)
+		    const struct give_way_disk *disk, uint64_t free_bytes,
+		    uint64_t wanted_bytes)
 {
 	const uint64_t room_bytes = beyond(free_bytes, disk->reserve_bytes);
-	const uint64_t least_bytes =
-		MAX(give_way_nearly_full_bytes(disk->total_bytes),
-		    facts->wanted_bytes);
+	const uint64_t least_bytes = MAX(
+		give_way_nearly_full_bytes(disk->total_bytes), wanted_bytes);
 
 	return room_bytes == 0 ||
 	       (facts->writer == GIVE_WAY_WRITER_IS_REFUSED &&
@@ -83,7 +83,8 @@ static enum give_way_step step_for_disk(const struct give_way_facts *facts,
 
 	if (frees_little(disk, free_bytes))
 		return GIVE_WAY_NOTHING;
-	if (refuses(facts, disk, free_bytes))
+	/* An fallocate has counted the window as free already. */
+	if (refuses(facts, disk, free_bytes, 0))
 		return GIVE_WAY_SHORTER;
 	/* A cache fills its disk on purpose, and evicts by itself. */
 	if (disk->kind == GIVE_WAY_UNSENT)
@@ -109,7 +110,8 @@ static bool needs_all(const struct give_way_facts *facts,
 				  (facts->is_pinned && !facts->has_past)
 			: facts->has_old_undo_point;
 
-	return may_end && disk->holds_data && refuses(facts, disk, free_bytes);
+	return may_end && disk->holds_data &&
+	       refuses(facts, disk, free_bytes, facts->wanted_bytes);
 }
 
 /* --- all together --- */

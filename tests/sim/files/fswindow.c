@@ -14,12 +14,13 @@
 #define KEPT_BYTES  (400 * KIB) /* worth a writer's wait */
 #define LACK_BYTES  (100 * KIB) /* of full disks, below their reserve */
 #define LIMIT_BYTES (200 * KIB)
-/* The default reserve, and so little room that the window matters. That is a
- * little more than a fifth of the smaller disk, and less of the larger one. */
-#define RESERVE_BYTES (64 * MIB)
-#define FREE_BYTES    (RESERVE_BYTES + 2 * MIB)
-#define SMALLER_BYTES (300 * MIB)
-#define LARGER_BYTES  (400 * MIB)
+/* The reserve of simulated nodes, and so little room that the window matters.
+ * That is a little more than a fifth of the smaller disk, and less of the
+ * larger one. */
+#define RESERVE_BYTES MIB
+#define FREE_BYTES    (RESERVE_BYTES + MIB)
+#define SMALLER_BYTES (9 * MIB)
+#define LARGER_BYTES  (12 * MIB)
 #define WATCHED_NS    (4 * NS_PER_SEC)
 
 struct fswindow {

@@ -40,13 +40,14 @@ oldest_ns=$(window oldest_ns)
 mkdir "$W/folder" && head -c 100K /dev/urandom | split -b 10K - "$W/folder/" && overwrite 1 &&
 	cp -r "$W/folder" "$W/m/" && sleep 1.1 && before=$(now) && rm -r "$W/m/folder" && overwrite 14 && wait_until 10 holds 140
 ok "the window takes half of a disk while a fifth is free" $?
-leave_free 3 10 && wait_until 20 status_says 1 DISK_FULL && sleep 2 && holds 140 && rm "$W/n3/data/ballast"
+is_full() { [[ $(status_of "$1") == *'"disk_full":true'* ]]; } # N
+leave_free 3 10 && wait_until 20 is_full 3 && sleep 2 && holds 140 && rm "$W/n3/data/ballast"
 ok "a full witness costs it nothing" $?
 # The fifth is 60 MiB, and the margin ends at 53 MiB. A gap must be below a quarter of its age.
 sleep 2 && leave_free 2 58 && date >"$W/m/date" && wait_until 20 is_below 140 && has_folder &&
 	[ "$(window oldest_ns)" = "$oldest_ns" ] && [ "$(cause)" = null ]
 ok "with less than a fifth free it gets coarser, and keeps its oldest tree and a deleted folder" $?
-leave_free 2 30 && wait_until 20 has_cause 'data_dir of n2' && status_says 1 'shortened .* ago because .* n2' && holds 30 &&
+leave_free 2 30 && wait_until 20 has_cause 'data_dir of n2' && [[ $(rfs 1 status) == *shortened*' ago because '*n2* ]] && holds 30 &&
 	rm "$W/n2/data/ballast"
 ok "within the margin it gets shorter, and the status names the disk" $?
 
@@ -67,7 +68,7 @@ rfs 1 snapshot window default >/dev/null || exit 1
 rfs 1 snapshot forget --yes >/dev/null && wait_until 10 is_empty && write old 30 && sleep 2 && full_mib=$(free_mib) &&
 	rm "$W/m/old" && wait_until 10 holds 30 && has_free $((full_mib + 28))
 ok "df counts a deleted file as free, although the window keeps it" $?
-fallocate -l "$(($(free_mib) - 4))M" "$W/m/sparse" && ! fallocate -l 290M "$W/m/sparse" 2>/dev/null && holds 30
+fallocate -l "$(($(free_mib) - LESS_MIB))M" "$W/m/sparse" && ! fallocate -l 290M "$W/m/sparse" 2>/dev/null && holds 30
 ok "so does fallocate, and one that is too large costs the window nothing" $?
 
 # 50 MiB that a snapshot keeps are neither free nor a reason to thin the window.

@@ -56,8 +56,11 @@ static const struct row {
 
 	{"a writer is refused", {DISK(1024, 1)}, {PAST, REFUSED},
 	 GIVE_WAY_SHORTER, true},
-	{"an fallocate is refused", {DISK(300000, 300000)},
-	 {PAST, REFUSED, .wanted_bytes = 500 * GIB}, GIVE_WAY_SHORTER, true},
+	{"an fallocate gains nothing from the window", {DISK(300000, 100000)},
+	 {PAST, REFUSED, .wanted_bytes = 500 * GIB}, GIVE_WAY_NOTHING, false},
+	{"but from an undo point", {DISK(300000, 0)},
+	 {REFUSED, .wanted_bytes = 500 * GIB, .has_undo_point = true},
+	 GIVE_WAY_UNDO_POINTS, true},
 	{"the past cannot free what is lacking", {DISK(100, 10)},
 	 {PAST, REFUSED}, GIVE_WAY_NOTHING, false},
 	{"the window goes before an undo point", {DISK(1024, 0)},
