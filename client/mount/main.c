@@ -14,6 +14,7 @@
 #include "client/mount/modules.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/serving.h"
+#include "client/mount/file/unsent_reach.h"
 #include "client/mount/setup/background.h"
 #include "client/mount/setup/guard.h"
 #include "client/mount/setup/mountflags.h"
@@ -544,6 +545,8 @@ int main(int argc, char **argv)
 		return guard_main(argc - 1, argv + 1);
 	if (argc > 1 && strcmp(argv[1], "--upgrade") == 0)
 		return upgrade_main(argc - 1, argv + 1);
+	if (argc > 1 && strcmp(argv[1], "--reach") == 0)
+		return unsent_reach_main(argc - 1, argv + 1);
 	if (argc > 1 && strcmp(argv[1], "--volume") == 0)
 		return volumectl_main(argc - 1, argv + 1);
 	if (argc == 2 && strcmp(argv[1], HANDOVER_TRIAL) == 0)

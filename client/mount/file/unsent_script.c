@@ -1,7 +1,7 @@
 /* New files are copied back. Old ones get only their unsent changes, in place,
  * because they have attributes and links that the mount does not know. The
- * script removes nothing that it has not kept, and changes no directory that it
- * has not made. */
+ * script removes nothing that it has not kept, and changes only directories
+ * that it has made, or that are empty and stand in the place of a lost one. */
 #include "client/mount/file/unsent_script.h"
 
 #include <inttypes.h>
@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "client/mount/base/saved_changes.h"
+#include "client/mount/file/unsent_reach.h"
 #include "common/check.h"
 #include "common/list.h"
 #include "common/units.h"
@@ -26,7 +27,7 @@ static const char script_head[] =
 	"saved=$(CDPATH='' cd -- \"$(dirname -- \"$0\")\" && pwd) &&\n"
 	"\tCDPATH='' cd -- \"${1:?usage: sh restore.sh MOUNTPOINT}\" || exit 2\n"
 	"umask 077\n"
-	"me=$(id -u) status=0 closed=// made=// clean=/\n"
+	"me=$(id -u) status=0 closed=// made=// clean=/ way=\n"
 	"fail() { printf 'restore.sh: %s\\n' \"$*\" >&2; status=1; false; }\n"
 	"has() { [ \"$(stat -c %i \"$2\" 2>/dev/null)\" = \"$1\" ]; }\n"
 	"exists() { [ -e \"$1\" ] || [ -L \"$1\" ]; }\n"
@@ -43,6 +44,15 @@ static const char script_head[] =
 	"\t\tesac\n"
 	"\tdone\n"
 	"}\n"
+	"# $way has the saved permissions of the path and of its directories.\n"
+	"reach() { \"$program\" --reach \"$1\" \"$2\" \"$way\"; }\n"
+	"is_safe() { # path: nobody could reach it there who could not before\n"
+	"\tcase $made in *\"//${1%/*}//\"*) return 0;; esac\n"
+	"\treach put \"$1\" ||\n"
+	"\t\tfail \"$1 is not restored: users could reach it who could not before;\" \\\n"
+	"\t\t\t'protect its directory, or copy it by hand'\n"
+	"}\n"
+	"has_group() { [ \"$(stat -c %g \"$1\")\" = \"${2#*:}\" ]; }\n"
 	"# Nobody can set a ctime back. This script moves it, so it asks once for each inode.\n"
 	"is_unchanged() { # path, time of the mount's last contact\n"
 	"\tset -- \"$(stat -c %i \"$1\")\" \"$(stat -c %.9Z \"$1\" | tr -dc 0-9-)\" \"$2\"\n"
@@ -61,15 +71,31 @@ static const char script_head[] =
 	"}\n";
 
 static const char script_dirs[] =
+	"set_dir() { # as dir\n"
+	"\tif has_group \"$1\" \"$2\" && { [ \"$4\" = new ] || [ -d \"$saved/files/$1\" ]; }; then\n"
+	"\t\ttar -C \"$saved/files\" -cf - --format=posix --acls --xattrs \\\n"
+	"\t\t\t--no-recursion --no-unquote \"$1\" |\n"
+	"\t\t\ttar -xpf - --no-same-owner --acls --xattrs --xattrs-include='*' ||\n"
+	"\t\t\tfail \"$1 lacks some attributes\"\n"
+	"\tfi\n"
+	"\treach set \"$1\" || fail \"$1 lacks its permissions\"\n"
+	"}\n"
+	"renew() { # as dir; an empty directory stands in the place of the saved one\n"
+	"\tcase $4 in new | 0) return 1;; esac\n"
+	"\tcase $(stat -c %u \"$1\") in \"$me\" | \"${2%:*}\") ;; *) return 1;; esac\n"
+	"\t[ -z \"$(find \"$1\" ! -type d -print -quit 2>&1)\" ] && reach renew \"$1\" &&\n"
+	"\t\tchown -h \"$2\" \"$1\" 2>/dev/null && set_dir \"$@\" &&\n"
+	"\t\tprintf 'gave %s its saved owner and mode\\n' \"$1\"\n"
+	"}\n"
 	"make_dir() { # as dir\n"
 	"\tis_open \"$1\" || return\n"
 	"\tif [ -d \"$1\" ] && [ ! -L \"$1\" ]; then\n"
-	"\t\t[ \"$2\" = - ] || has \"$4\" \"$1\" ||\n"
-	"\t\t\t[ \"$(attributes \"$1\")\" = \"$2 $3\" ] && return\n"
-	"\t\tfail \"$1 keeps its owner and mode; the saved ones are $2 $3\"\n"
-	"\t\t# The files of a private directory must not become public.\n"
-	"\t\t[ $((0$3 & 5)) = 5 ]; return\n"
+	"\t\t[ \"$2\" = - ] || has \"$4\" \"$1\" || renew \"$@\" ||\n"
+	"\t\t\t[ \"$(attributes \"$1\")\" = \"$2 $3\" ] ||\n"
+	"\t\t\tfail \"$1 keeps its owner and mode; the saved ones are $2 $3\"\n"
+	"\t\treturn 0\n"
 	"\tfi\n"
+	"\t[ \"$2\" = - ] || is_safe \"$1\" || return\n"
 	"\tif exists \"$1\"; then\n"
 	"\t\t[ \"$4\" = new ] || fail \"$1 is no directory\" || return\n"
 	"\t\tkeep \"$1\" && rm -f \"$1\" || return\n"
@@ -90,13 +116,7 @@ static const char script_dirs[] =
 	"}\n"
 	"end_dir() { # as dir\n"
 	"\tcase $made in *\"//$1//\"*) ;; *) return;; esac\n"
-	"\tif [ \"$4\" = new ] || [ -d \"$saved/files/$1\" ]; then\n"
-	"\t\ttar -C \"$saved/files\" -cf - --format=posix --acls --xattrs \\\n"
-	"\t\t\t--no-recursion --no-unquote \"$1\" |\n"
-	"\t\t\ttar -xpf - --no-same-owner --acls --xattrs --xattrs-include='*' ||\n"
-	"\t\t\tfail \"$1 lacks some attributes\"\n"
-	"\tfi\n"
-	"\tchmod \"0$3\" \"$1\"\n"
+	"\tset_dir \"$@\"\n"
 	"\tcheck \"$@\"\n"
 	"}\n"
 	"check() { # path, owner, mode\n"
@@ -123,7 +143,7 @@ static const char script_new[] =
 	"}\n"
 	"new() { # path, owner, mode; sets $f\n"
 	"\tf=$1 temp=${1%/*}/.restore.$$\n"
-	"\tis_open \"$f\" || return\n"
+	"\tis_open \"$f\" && is_safe \"$f\" || return\n"
 	"\texists \"$saved/files/$f\" || fail \"$f was not saved whole\" || return\n"
 	"\tif ! cp -aT \"$saved/files/$f\" \"$temp\"; then\n"
 	"\t\trm -f \"$temp\"\n"
@@ -131,14 +151,15 @@ static const char script_new[] =
 	"\t\tcp -aT --no-preserve=ownership \"$saved/files/$f\" \"$temp\" ||\n"
 	"\t\t\t{ rm -f \"$temp\"; fail \"$f is not restored\"; return; }\n"
 	"\tfi\n"
-	"\t[ \"$me\" = 0 ] || [ -L \"$temp\" ] || chmod \"0$3\" \"$temp\"\n"
+	"\t{ [ \"$me\" = 0 ] && has_group \"$temp\" \"$2\"; } || reach set \"$temp\" ||\n"
+	"\t\t{ rm -f \"$temp\"; fail \"$f is not restored\"; return; }\n"
 	"\tput \"$f\" || return\n"
 	"\t[ -L \"$f\" ] || check \"$@\" || true\n"
 	"}\n"
 	"also() { # path; gives $f this name too\n"
 	"\ttemp=${1%/*}/.restore.$$\n"
 	"\thas \"$(stat -c %i \"$f\")\" \"$1\" && return\n"
-	"\tis_open \"$1\" || return\n"
+	"\tis_open \"$1\" && is_safe \"$1\" || return\n"
 	"\tln -PT \"$f\" \"$temp\" || fail \"$1 is not restored\" && put \"$1\"\n"
 	"}\n";
 
@@ -185,6 +206,9 @@ static const char script_old[] =
 	"\t[ \"$result\" = 0 ] || fail \"$f lacks some saved bytes\" || return\n"
 	"\tmkdir -p \"$saved/done\" && true >\"$saved/done/$inode\"\n"
 	"}\n"
+	"\"$program\" --reach put ./x i0/i0 2>/dev/null || program=raftfs-mount\n"
+	"\"$program\" --reach put ./x i0/i0 ||\n"
+	"\t{ fail 'needs a raftfs-mount in PATH that knows --reach'; exit 2; }\n"
 	"rm -f \"$saved/inodes\"\n"
 	"[ ! -e \"$saved/INCOMPLETE\" ] ||\n"
 	"\tfail 'the saving is incomplete: files or writes are missing'\n"
@@ -199,6 +223,13 @@ static void print_path(FILE *out, const struct unsent_name *name)
 	free(path);
 }
 
+static void print_way(FILE *out, const struct unsent_name *name)
+{
+	fputs("way=", out);
+	unsent_reach_print(out, name);
+	fputs("; ", out);
+}
+
 static bool is_write(const struct unsent_step *step)
 {
 	return step->kind == UNSENT_WRITE || step->kind == UNSENT_APPEND;
@@ -211,6 +242,7 @@ static void print_entry(FILE *out, const char *verb,
 	const struct raftfs_attr *attr = &inode->attr;
 	const bool is_known = inode->is_new || inode->is_found;
 
+	print_way(out, inode->names);
 	fputs(verb, out);
 	print_path(out, inode->names);
 	if (!is_known && S_ISDIR(attr->mode))
@@ -232,7 +264,9 @@ static void print_links(FILE *out, const struct unsent_name *name,
 
 		if (!name->is_made_up &&
 		    (skipped == NULL || strcmp(path, skipped) != 0)) {
-			fputs("\talso", out);
+			fputc('\t', out);
+			print_way(out, name);
+			fputs("also", out);
 			unsent_tree_quote(out, path);
 			fputc('\n', out);
 		}
@@ -427,7 +461,9 @@ void unsent_script_restore(const struct unsent_tree *tree, FILE *out)
 {
 	const struct unsent_inode *inode;
 
-	fprintf(out, "%s%s%s%s", script_head, script_dirs, script_new,
+	fprintf(out, "%sset --", script_head);
+	unsent_tree_quote(out, mountstate->head.program);
+	fprintf(out, "\nprogram=$1\n%s%s%s", script_dirs, script_new,
 		script_old);
 	fprintf(out, "contact=%" PRId64 "\n", saved_changes_contact_ns());
 	print_dirs(tree, false, out);

@@ -107,23 +107,30 @@ ok "a second run patches no other file of that name, and appends nothing twice" 
 
 # --- random changes with hard links, and directories that a colleague makes or moves
 first=$saved
-mkdir "$m/r" "$W/r" "$m/s" && python3 -B "$work" old "$m/r" && python3 -B "$work" old "$W/r" && mkdir -m 700 "$m/s/moved" &&
-	chown 7:8 "$m/s/moved" && sync "$m/r" && burst "$m" "$m/s" "$m/s/moved" "$m/r" || exit
+mkdir "$m/r" "$W/r" "$m/s" && python3 -B "$work" old "$m/r" && python3 -B "$work" old "$W/r" && mkdir -m 700 "$m/s/"{moved,emptied,reused} &&
+	chown 7:8 "$m/s/"{moved,emptied} && setfacl -m u:9:rx "$m/s/emptied" && chmod 755 "$m/s/reused" &&
+	setfacl -m u:9:- "$m/s/reused" && sync "$m/r" && burst "$m" "$m/s" "$m/s/"{moved,emptied,reused} "$m/r" || exit
 # A first change brings each file into the delegation, so later ones need no node.
 chmod 640 "$m/r/"* && sync "$m/r" && cut 2 1 || exit
 python3 -B "$work" shuffle "$m/r" "$W/r" "${SEED:-1}" >"$W/changes" && mkdir -m 777 "$m/s/open" && mkdir -m 2700 "$m/s/private" &&
-	echo mine | tee "$m/s/"{open,private,moved}/f >/dev/null && fence && wait_until 60 is_new_saved "$first" &&
+	echo mine | tee "$m/s/"{open,private,moved,emptied,reused}/f >/dev/null && fence && wait_until 60 is_new_saved "$first" &&
 	python3 -B "$work" check "$W/r" "$saved/files/r" only && [ -z "$(find "$saved" -name 'inode-*')" ]
 ok "each written file that has a name is saved under a real one, and no other file is" $?
 grep '^re' "$saved/removed-and-renamed.txt" | sed "s,'./r/,,g; s/'//g; s/ to / /; s/ (new)//" | diff - "$W/changes"
 ok "the list has every removal and rename" $?
 mkdir -m 750 "$node/s/open" && mkdir "$node/s/private" && echo theirs >"$node/s/open/f" && mv "$node/s/moved" "$node/s/away" &&
+	rm -r "$node/s/"{emptied,reused} && mkdir -m 755 "$node/s/"{emptied,reused} && touch "$node/s/reused/theirs" &&
 	program -o remount "$m" 2>/dev/null && ! restore "$m" >"$W/said" 2>&1 && python3 -B "$work" check "$W/r" "$node/r"
 ok "the script brings each one back" $?
 [ "$(stat -c %a "$node/s/open")" = 750 ] && grep -qx 'replaced ./s/open/f' "$W/said" && grep -q theirs "$saved/replaced/s/open/f" &&
 	[ ! -e "$node/s/private/f" ] && grep -q 'private/f is not restored' "$W/said" &&
 	[ "$(stat -c %u:%g:%a "$node/s/moved")" = 7:8:700 ] && [ -f "$node/s/moved/f" ]
 ok "it changes no directory of others, and exposes no private file" $?
+[ "$(stat -c %u:%g:%a "$node/s/emptied")" = 7:8:750 ] && getfacl -np "$node/s/emptied" | grep -qx user:9:r-x &&
+	[ -f "$node/s/emptied/f" ] && [ ! -e "$node/s/reused/f" ] && grep -q 'reused/f is not restored: users could reach' "$W/said"
+ok "an empty directory that was made again gets its owner and ACL, and one without its ACL gets no file" $?
+! "$B/raftfs-mount" --reach put ./f 0:0:755:/0:0:644:x 2>"$W/said" && grep -q 'is for restore.sh' "$W/said"
+ok "the script's check refuses permissions that it cannot read" $?
 
 # --- default ACLs, and a colleague who changes the same files
 first=$saved
