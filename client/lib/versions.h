@@ -73,6 +73,11 @@ RFS_MUST_USE enum rfs_err versions_deleted_below(struct raftfs *fs,
 						 uint64_t dir,
 						 struct version_list *list);
 
+/* Finds the oldest tree of the window. Returns NOENT if there is no window, or
+ * if that tree has ended during the call. */
+RFS_MUST_USE enum rfs_err versions_find_oldest(struct raftfs *fs,
+					       struct raftfs_snapshot *moment);
+
 void versions_free(struct version_list *list);
 
 #endif

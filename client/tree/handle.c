@@ -135,8 +135,9 @@ static enum rfs_err match_xattr(const struct handle *from,
 	return to->ops->setxattr(to, name, room->value, bytes);
 }
 
-enum rfs_err handle_match_xattrs(const struct handle *from,
-				 const struct handle *to, bool keeps_privileges)
+static enum rfs_err match_xattrs(const struct handle *from,
+				 const struct handle *to, bool keeps_privileges,
+				 const char *spared)
 {
 	const struct handle *const both[] = {to, from};
 	struct xattr_room *room = malloc(sizeof(*room));
@@ -151,11 +152,25 @@ enum rfs_err handle_match_xattrs(const struct handle *from,
 		     err == RFS_ERR_OK && name < room->names + bytes;
 		     name += strlen(name) + 1)
 			if (!is_state_of_cluster(name) &&
+			    strcmp(name, spared) != 0 &&
 			    (keeps_privileges || !vouches_for_content(name)))
 				err = match_xattr(from, to, name, room);
 	}
 	free(room);
 	return err;
+}
+
+enum rfs_err handle_match_xattrs(const struct handle *from,
+				 const struct handle *to, bool keeps_privileges)
+{
+	return match_xattrs(from, to, keeps_privileges, "");
+}
+
+enum rfs_err handle_match_xattrs_but(const struct handle *from,
+				     const struct handle *to,
+				     const char *spared)
+{
+	return match_xattrs(from, to, true, spared);
 }
 
 /* --- errors --- */

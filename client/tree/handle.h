@@ -162,6 +162,11 @@ RFS_MUST_USE enum rfs_err handle_match_xattrs(const struct handle *from,
 					      const struct handle *to,
 					      bool keeps_privileges);
 
+/* The same with all privileges, but the attribute `spared` is left alone. */
+RFS_MUST_USE enum rfs_err handle_match_xattrs_but(const struct handle *from,
+						  const struct handle *to,
+						  const char *spared);
+
 /* --- errors: each thread remembers the cause of its last one --- */
 
 /* These three record the cause of an error for handle_take_cause(). Each

@@ -120,13 +120,28 @@ static void share(struct restore_plan *plan, struct restore_node *dir,
 	plan->needs_filling = true;
 }
 
+/* Returns true for an empty directory in the place of the saved one, if this
+ * user can give it its saved owner. */
+static bool is_made_again(const struct restore_plan *plan,
+			  struct restore_node *dir,
+			  const struct raftfs_attr *attr)
+{
+	dir->present_uid = attr->uid;
+	return dir != plan->base && attr->size == 0 &&
+	       attr->ino != dir->entry->attr.ino &&
+	       gates_may_change(&plan->gates, attr) &&
+	       gates_may_change(&plan->gates, &dir->entry->attr) &&
+	       !restore_tree_may_be_planted(dir, plan->transfer->cli->who.uid);
+}
+
 /* True: the directory is a top. */
 static bool judge_existing(struct restore_plan *plan, struct restore_top *top)
 {
 	struct restore_node *dir = top->node;
 	const bool is_unfinished = restore_target_is_unfinished(&top->target);
 
-	if (is_unfinished || (dir->wants_all && !adds_missing(plan))) {
+	if (is_unfinished || (dir->wants_all && !adds_missing(plan)) ||
+	    is_made_again(plan, dir, &top->target.dir.attr)) {
 		const int status = restore_target_check(&top->target);
 
 		plan->status = cli_worst(plan->status, status);
@@ -171,19 +186,32 @@ static enum rfs_err locate(const struct restore_plan *plan,
 		       : err;
 }
 
-static enum rfs_err check_reach(struct restore_plan *plan,
-				const struct place *into, bool is_top)
+static struct restore_move move_of(struct restore_plan *plan,
+				   struct restore_node *node)
 {
-	const struct restore_move move = {
+	return (struct restore_move){
+		.gates = &plan->gates,
 		.part = plan->part,
-		.base = plan->base,
-		.base_entry =
-			&plan->manifest
-				 ->entries[plan->base - plan->tree->nodes],
-		.caller_uid = plan->transfer->cli->who.uid,
+		.node = node,
+		.is_base = node == plan->base,
 	};
+}
 
-	return restore_reach_check(&move, into, is_top);
+static enum rfs_err check_reach(struct restore_plan *plan,
+				const struct restore_top *top, bool is_top)
+{
+	struct restore_node *dir = top->node;
+	const struct restore_move move = move_of(plan, dir);
+
+	if (!is_top)
+		return dir->role == RESTORE_SHARED
+			       ? restore_reach_share(&move, &top->place)
+			       : RFS_ERR_OK;
+	return restore_reach_top(
+		&move, &top->place, top->path,
+		handle_is_open(&top->place.file) &&
+			restore_target_is_unfinished(&top->target),
+		&plan->manifest->entries[dir - plan->tree->nodes]);
 }
 
 /* For the base, or a directory in a shared one. */
@@ -209,9 +237,8 @@ static void look_at_dir(struct restore_plan *plan, struct restore_node *dir)
 	const bool is_top =
 		err == RFS_ERR_OK && (!exists || judge_existing(plan, &top));
 
-	if (dir == plan->base && plan->part->order->into != NULL &&
-	    (is_top || dir->role == RESTORE_SHARED))
-		err = check_reach(plan, &top.place, is_top);
+	if (err == RFS_ERR_OK)
+		err = check_reach(plan, &top, is_top);
 	if (err == RFS_ERR_OK && is_top) {
 		add_top(plan, &top);
 		return;
@@ -252,12 +279,19 @@ static void plan_dir(struct restore_plan *plan, struct restore_node *dir)
 
 static void judge_file(struct restore_plan *plan, struct restore_node *node)
 {
-	if (node->present_mode == 0) {
+	const struct restore_move move = move_of(plan, node);
+	const enum rfs_err err = node->present_mode == 0
+					 ? restore_reach_file(&move)
+					 : RFS_ERR_OK;
+
+	if (node->present_mode == 0 && err == RFS_ERR_OK) {
 		plan->has_shared_names = true;
 		return;
 	}
 	node->seen = true;
-	if (S_ISDIR(node->present_mode))
+	if (err != RFS_ERR_OK)
+		refuse(plan, node, err);
+	else if (S_ISDIR(node->present_mode))
 		refuse(plan, node,
 		       handle_refuse(RFS_ERR_EXIST,
 				     "a directory exists in the place of this "
@@ -327,6 +361,8 @@ bool restore_plan_begin(struct restore_plan *plan)
 {
 	const struct restore_tree *tree = plan->tree;
 
+	gates_init(&plan->gates, plan->transfer->cli->fs,
+		   plan->transfer->cli->who);
 	if (plan->part->lacks_some)
 		plan->status = CLI_FAILED;
 	for (size_t i = 0; i < tree->dir_count; i++) {
@@ -366,6 +402,7 @@ void restore_plan_free(struct restore_plan *plan)
 		free(plan->tops[i].path);
 	free(plan->tops);
 	free(plan->seen_bits);
+	gates_free(&plan->gates);
 }
 
 /* --- quotas --- */

@@ -3,7 +3,7 @@
  *
  * A directory that exists is *shared*: it gets the names that it lacks, and
  * keeps its attributes. A *top* is a directory that the restore fills alone: it
- * is missing in a shared directory, or the user has named it and it is empty.
+ * is missing in a shared directory, or it is empty and was named or made again.
  * Each top is private until all below it is done (restore_target.h). A whole
  * restore has one top, and shares nothing.
  *
@@ -16,6 +16,7 @@
 
 #include "client/cli/backup/restore_make.h"
 #include "client/cli/backup/restore_part.h"
+#include "client/cli/gates.h"
 
 struct restore_top;
 
@@ -44,6 +45,7 @@ struct restore_plan {
 	/* The tree node that is restored to the cluster's root, or to the
 	 * directory of --into. */
 	struct restore_node *base;
+	struct gates gates; /* for restore_reach.h */
 	struct restore_top *tops;
 	size_t top_count;
 	/* One bit for each file that is read in batches (restore_part.h). It is

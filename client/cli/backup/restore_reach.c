@@ -1,6 +1,5 @@
-/* Compares the directories above a path in the backup with those above its new
- * place. The members of groups are not known, so each directory that kept users
- * out needs one there that is at least as strict. */
+/* Compares the directories above a path in the backup with those above its
+ * place in the cluster. */
 #include "client/cli/backup/restore_reach.h"
 
 #include <stdlib.h>
@@ -9,118 +8,102 @@
 #include "common/check.h"
 #include "storaged/core/auth/acl.h"
 
-#define OTHERS_SEARCH (S_IXGRP | S_IXOTH)
+#define ADVICE "give --into a new directory"
 
-/* A directory on the way to a file. */
-struct gate {
-	struct raftfs_attr attr;
-	uint8_t acl[ACL_IMAGE_MAX_BYTES];
-	size_t acl_bytes;
-};
-
-struct way {
-	const struct restore_move *move;
-	struct gate *gates; /* from the new place up to the root */
-	size_t count;
-};
-
-static struct gate saved_gate(const struct manifest_entry *dir)
+/* The result borrows the entry's ACL. */
+static struct reach_gate gate_of(const struct manifest_entry *entry,
+				 const struct reach_gate *above)
 {
 	const struct manifest_xattr *acl =
-		restore_tree_find_xattr(dir, ACL_ACCESS_NAME);
-	struct gate gate = {.attr = dir->attr};
+		restore_tree_find_xattr(entry, ACL_ACCESS_NAME);
 
-	if (acl != NULL && acl->bytes <= sizeof(gate.acl)) {
-		gate.acl_bytes = acl->bytes;
-		memcpy(gate.acl, acl->value, acl->bytes);
+	return (struct reach_gate){
+		.above = above,
+		.uid = entry->attr.uid,
+		.gid = entry->attr.gid,
+		.mode = entry->attr.mode,
+		.acl = acl != NULL ? (uint8_t *)acl->value : NULL,
+		.acl_bytes = acl != NULL ? acl->bytes : 0,
+	};
+}
+
+static const struct reach_gate *saved_way(struct gates *gates,
+					  struct restore_node *dir)
+{
+	if (dir != NULL && dir->saved_way == NULL) {
+		const struct reach_gate gate =
+			gate_of(dir->entry, saved_way(gates, dir->parent));
+
+		dir->saved_way = gates_add(gates, &gate);
 	}
-	return gate;
+	return dir != NULL ? dir->saved_way : NULL;
 }
 
-static struct gate *add_gate(struct way *way)
+/* A symbolic link may have led the place away from the node's parent. */
+static enum rfs_err read_way_to(const struct restore_move *move,
+				const struct place *place,
+				const struct reach_gate **way)
 {
-	way->gates =
-		reallocarray(way->gates, ++way->count, sizeof(*way->gates));
-	CHECK(way->gates != NULL);
-	return memset(&way->gates[way->count - 1], 0, sizeof(*way->gates));
+	const struct restore_node *parent = move->node->parent;
+
+	if (move->is_base || !handle_is_open(&place->dir) ||
+	    place->dir.attr.ino != parent->ino)
+		return gates_read_way(move->gates, place, way);
+	*way = parent->present_way;
+	return RFS_ERR_OK;
 }
 
-static enum rfs_err add_present_gates(struct way *way, struct handle dir)
+static void warn_if_owner_stays_out(const struct restore_move *move,
+				    const struct reach_gate *way)
 {
-	enum rfs_err err = dir.ops->refresh(&dir);
+	const char *into = move->part->order->into;
 
-	while (err == RFS_ERR_OK) {
-		struct gate *gate = add_gate(way);
-		struct handle parent = dir;
-
-		gate->attr = dir.attr;
-		err = dir.ops->getxattr(&dir, ACL_ACCESS_NAME, gate->acl,
-					sizeof(gate->acl), &gate->acl_bytes);
-		if (err == RFS_ERR_OK || err == RFS_ERR_NODATA)
-			err = dir.ops->open(&dir, "..", NULL, HANDLE_LOOK,
-					    &parent);
-		if (err != RFS_ERR_OK || parent.attr.ino == dir.attr.ino)
-			break;
-		dir = parent;
-	}
-	return err;
+	if (!move->is_base || into == NULL || move->part->moved->uid == 0)
+		return;
+	for (; way != NULL; way = way->above)
+		if (way->uid != move->part->moved->uid &&
+		    (way->mode & (S_IXGRP | S_IXOTH)) == 0) {
+			backup_say("restore", into,
+				   "the owner of what is restored cannot enter "
+				   "it; move that to a directory of the owner");
+			return;
+		}
 }
 
-static bool admits_all(const struct gate *gate)
+enum rfs_err restore_reach_share(const struct restore_move *move,
+				 const struct place *place)
 {
-	bool admits = (gate->attr.mode & OTHERS_SEARCH) == OTHERS_SEARCH;
+	const struct reach_gate *above;
+	struct reach_gate *gate;
+	enum rfs_err err = read_way_to(move, place, &above);
 
-	/* The permissions of each entry; see acl.h. */
-	for (size_t at = 4 + 2; at < gate->acl_bytes; at += 8)
-		admits &= (gate->acl[at] & S_IXOTH) != 0;
-	return admits;
+	if (err == RFS_ERR_OK)
+		err = gates_read(move->gates, &place->file, above, &gate);
+	if (err != RFS_ERR_OK)
+		return err;
+	move->node->present_way = gate;
+	warn_if_owner_stays_out(move, gate);
+	return RFS_ERR_OK;
 }
 
-/* The owner of the restored path, and the user who reads the backup, are no
- * strangers to it. */
-static bool is_as_strict(const struct restore_move *move,
-			 const struct gate *gate, const struct gate *saved)
+enum rfs_err restore_reach_file(const struct restore_move *move)
 {
-	const uint32_t uid = gate->attr.uid;
-	const uint32_t search = gate->attr.mode & OTHERS_SEARCH;
+	const struct restore_node *node = move->node;
+	const struct reach_gate file =
+		gate_of((node->entry->again ? node->first : node)->entry, NULL);
+	const struct reach_move check = {saved_way(move->gates, node->parent),
+					 node->parent->present_way, &file,
+					 move->gates->caller_uid};
+	const struct reach_gate *lost = reach_find_lost(&check);
 
-	if (uid != 0 && uid != saved->attr.uid &&
-	    uid != move->part->moved->uid && uid != move->caller_uid)
-		return false;
-	return search == 0 ||
-	       (gate->attr.gid == saved->attr.gid &&
-		(search & ~saved->attr.mode) == 0 &&
-		gate->acl_bytes == saved->acl_bytes &&
-		memcmp(gate->acl, saved->acl, gate->acl_bytes) == 0);
+	return lost != NULL ? gates_refuse_name(node->entry->path, check.then,
+						lost, ADVICE)
+			    : RFS_ERR_OK;
 }
 
-/* A directory of the backup that has no equal on the way, or NULL. */
-static const struct restore_node *find_lost_guard(const struct way *way)
-{
-	const struct restore_path *moved = way->move->part->moved;
+/* --- a directory that the restore fills --- */
 
-	if (!moved->is_dir && (moved->mode & 077) == 0)
-		return NULL;
-	for (const struct restore_node *dir = way->move->base; dir != NULL;
-	     dir = dir->parent) {
-		const struct gate saved = saved_gate(dir->entry);
-		bool is_met = admits_all(&saved);
-
-		for (size_t i = 0; !is_met && i < way->count; i++)
-			is_met =
-				is_as_strict(way->move, &way->gates[i], &saved);
-		if (!is_met)
-			return dir;
-	}
-	return NULL;
-}
-
-static const char *path_of(const struct restore_node *dir)
-{
-	return dir->parent != NULL ? dir->entry->path : "";
-}
-
-static void remove_acl(struct manifest_entry *dir)
+static void drop_acl(struct manifest_entry *dir)
 {
 	struct manifest_xattr *acl =
 		restore_tree_find_xattr(dir, ACL_ACCESS_NAME);
@@ -130,103 +113,123 @@ static void remove_acl(struct manifest_entry *dir)
 	free(acl->name);
 	free(acl->value);
 	*acl = dir->xattrs[--dir->xattr_count];
-	dir->attr.mode &= ~(uint32_t)S_IRWXG; /* it was the mask */
 }
 
-/* The group keeps its rights if that is enough. */
-static void narrow(struct way *way, struct manifest_entry *top,
-		   struct gate *gate)
+static void set_gate(struct manifest_entry *dir, const struct reach_gate *gate)
 {
-	const struct restore_move *move = way->move;
+	dir->attr.uid = gate->uid;
+	dir->attr.gid = gate->gid;
+	dir->attr.mode = gate->mode;
+	drop_acl(dir);
+	if (gate->acl_bytes == 0)
+		return;
+	const struct manifest_xattr acl = {.name = strdup(ACL_ACCESS_NAME),
+					   .value = malloc(gate->acl_bytes),
+					   .bytes = gate->acl_bytes};
 
-	remove_acl(top);
-	top->attr.mode &= ~(uint32_t)S_IRWXO;
-	*gate = saved_gate(top);
-	if (find_lost_guard(way) != NULL)
-		top->attr.mode &= ~(uint32_t)S_IRWXG;
-	if (move->caller_uid == 0)
-		top->attr.uid = move->part->moved->uid;
-	*gate = saved_gate(top);
+	dir->xattrs = reallocarray(dir->xattrs, dir->xattr_count + 1,
+				   sizeof(*dir->xattrs));
+	CHECK(acl.name != NULL && acl.value != NULL && dir->xattrs != NULL);
+	memcpy(acl.value, gate->acl, acl.bytes);
+	dir->xattrs[dir->xattr_count++] = acl;
 }
 
-static enum rfs_err check_top(struct way *way, const struct handle *present)
+/* The gate of what goes into the directory. Only a private single file is known
+ * well enough to count. */
+static struct reach_gate content_of(const struct restore_move *move,
+				    bool is_into)
 {
-	const struct restore_move *move = way->move;
-	struct manifest_entry *top = move->base_entry;
-	const struct raftfs_attr *is = &present->attr, *want = &top->attr;
-	struct gate *gate = add_gate(way);
+	const struct restore_path *moved = move->part->moved;
+
+	if (!is_into)
+		return (struct reach_gate){.uid = move->node->entry->attr.uid,
+					   .mode = ACCESSPERMS};
+	const bool is_private = !moved->is_dir && (moved->mode & 077) == 0;
+
+	return (struct reach_gate){.uid = moved->uid,
+				   .mode = is_private ? S_IRWXU : ACCESSPERMS};
+}
+
+static void say_narrowed(const char *path, const struct reach_gate *gate,
+			 const struct restore_node *guard,
+			 const struct reach_gate *lost)
+{
 	char *text;
 
-	if (handle_is_open(present) && (is->mode & ~want->mode & S_ISVTX))
+	while (guard->saved_way != lost)
+		guard = guard->parent;
+	CHECK(asprintf(&text,
+		       "gets owner %u and mode %04o, because /%s kept other "
+		       "users out",
+		       gate->uid, gate->mode & ALLPERMS,
+		       guard->parent != NULL ? guard->entry->path : "") > 0);
+	backup_say("restore", path, text);
+	free(text);
+}
+
+static void say_renewed(const char *path, const struct reach_gate *gate,
+			const struct reach_gate *present)
+{
+	char *text;
+
+	if (present->uid == gate->uid && present->mode == gate->mode)
+		return;
+	CHECK(asprintf(&text,
+		       "gets the saved owner %u and mode %04o, in the place of "
+		       "%u and %04o",
+		       gate->uid, gate->mode & ALLPERMS, present->uid,
+		       present->mode & ALLPERMS) > 0);
+	backup_say("restore", path, text);
+	free(text);
+}
+
+enum rfs_err restore_reach_top(const struct restore_move *move,
+			       const struct place *place, const char *path,
+			       bool is_unfinished, struct manifest_entry *entry)
+{
+	struct gates *gates = move->gates;
+	const bool is_into = move->is_base && move->part->order->into != NULL;
+	const struct reach_gate content = content_of(move, is_into);
+	const struct reach_gate *saved = saved_way(gates, move->node);
+	struct reach_gate gate = *saved, *present = NULL;
+	enum rfs_err err = read_way_to(move, place, &gate.above);
+
+	if (err == RFS_ERR_OK && handle_is_open(&place->file) && !is_unfinished)
+		err = gates_read(gates, &place->file, gate.above, &present);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (is_into && present != NULL &&
+	    (present->mode & ~gate.mode & S_ISVTX))
 		return handle_refuse(RFS_ERR_EXIST,
 				     "many users share this directory, and it "
 				     "would get the saved owner and mode; give "
 				     "--into a new directory in it");
-	*gate = saved_gate(top);
-	const struct restore_node *guard = find_lost_guard(way);
+	const bool is_fixed =
+		present != NULL && !gates_may_change(gates, &place->file.attr);
+	const bool is_kept =
+		present != NULL && !is_fixed &&
+		reach_is_wider(saved, present, REACH_LOOK, gates->caller_uid);
 
-	if (guard != NULL) {
-		narrow(way, top, gate);
-		CHECK(asprintf(&text,
-			       "gets owner %u and mode %04o, because /%s kept "
-			       "other users out",
-			       want->uid, want->mode & 07777,
-			       path_of(guard)) > 0);
-	} else if (handle_is_open(present) &&
-		   (is->uid != want->uid || is->mode != want->mode) &&
-		   is->size == 0) {
-		CHECK(asprintf(&text,
-			       "gets the saved owner %u and mode %04o, in the "
-			       "place of %u and %04o",
-			       want->uid, want->mode & 07777, is->uid,
-			       is->mode & 07777) > 0);
-	} else {
-		return RFS_ERR_OK;
+	if (is_fixed || is_kept)
+		gate = *present;
+	const struct reach_move check = {saved, &gate, &content,
+					 gates->caller_uid};
+	const struct reach_gate *lost = reach_find_lost(&check);
+
+	if (lost != NULL && (!is_into || is_fixed))
+		return gates_refuse(entry->path, saved, lost, ADVICE);
+	if (lost != NULL) {
+		if (gates->caller_uid == 0)
+			gate.uid = content.uid;
+		reach_narrow(&check, &gate);
+		set_gate(entry, &gate);
+		say_narrowed(path, &gate, move->node, lost);
+	} else if (is_kept) {
+		set_gate(entry, &gate);
+		gates_say_kept(path, saved);
+	} else if (present != NULL && !is_fixed) {
+		say_renewed(path, &gate, present);
 	}
-	backup_say("restore", move->part->order->into, text);
-	free(text);
+	warn_if_owner_stays_out(move, gate.above);
 	return RFS_ERR_OK;
-}
-
-static enum rfs_err check_shared(const struct way *way)
-{
-	const struct restore_node *guard = find_lost_guard(way);
-
-	if (guard == NULL)
-		return RFS_ERR_OK;
-	return handle_refuse(RFS_ERR_PERM,
-			     "give --into a new directory: users can enter "
-			     "this one who could not enter /%s",
-			     path_of(guard));
-}
-
-static bool keeps_owner_out(const struct way *way)
-{
-	const uint32_t uid = way->move->part->moved->uid;
-
-	for (size_t i = 0; uid != 0 && i < way->count; i++)
-		if (way->gates[i].attr.uid != uid &&
-		    (way->gates[i].attr.mode & OTHERS_SEARCH) == 0)
-			return true;
-	return false;
-}
-
-enum rfs_err restore_reach_check(const struct restore_move *move,
-				 const struct place *into, bool is_top)
-{
-	const struct handle *first = is_top ? &into->dir : &into->file;
-	struct way way = {.move = move};
-	enum rfs_err err = handle_is_open(first)
-				   ? add_present_gates(&way, *first)
-				   : RFS_ERR_OK;
-
-	if (err == RFS_ERR_OK)
-		err = is_top ? check_top(&way, &into->file)
-			     : check_shared(&way);
-	if (err == RFS_ERR_OK && keeps_owner_out(&way))
-		backup_say("restore", move->part->order->into,
-			   "the owner of what is restored cannot enter it; "
-			   "move that to a directory of the owner");
-	free(way.gates);
-	return err;
 }

@@ -47,6 +47,10 @@ struct restore_node {
 	/* An interrupted restore has already made some names in this directory.
 	 */
 	bool is_continued;
+	/* The gates of this directory and those above it (common/reach.h): in
+	 * the backup, and in the cluster if the directory is shared. NULL until
+	 * they are needed. */
+	const struct reach_gate *saved_way, *present_way;
 	uint64_t new_bytes; /* size of the files that will be created in it */
 };
 

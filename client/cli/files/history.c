@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "client/cli/files/host_paths.h"
+#include "client/cli/files/undelete_loss.h"
 #include "client/lib/versions.h"
 #include "common/check.h"
 #include "common/output/quote.h"
@@ -21,6 +22,7 @@ struct history {
 	char *path;
 	struct raftfs_history kept;
 	struct version_list versions, deleted;
+	struct undelete_loss loss;
 	bool is_dir; /* The path is a directory, or was one last. */
 	struct json json;
 };
@@ -217,7 +219,8 @@ static int ask(struct history *h)
 	add_own_deletions(h);
 	qsort(h->deleted.versions, h->deleted.count,
 	      sizeof(*h->deleted.versions), compare_deletions);
-	return CLI_OK;
+	err = undelete_loss_of_list(fs, h->path, &h->deleted, &h->loss);
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail(h->path, err);
 }
 
 /* --- printing --- */
@@ -281,6 +284,7 @@ static void print_json(struct history *h)
 		print_json_item(json, &h->deleted.versions[i], true);
 	json_close(json, ']');
 	json_uint(json, "skipped_dirs", h->deleted.skipped_dirs);
+	json_bool(json, "incomplete", h->loss.dir != NULL);
 	json_close(json, '}');
 }
 
@@ -356,7 +360,10 @@ static void print_notes(const struct history *h)
 	if (lists_a_tree(&h->deleted))
 		fprintf(stderr,
 			"AT may show only the rest of a deleted "
-			"directory; raftfs undelete brings back all.\n");
+			"directory; raftfs undelete brings back all%s.\n",
+			h->loss.dir != NULL ? " that is kept" : "");
+	if (h->loss.dir != NULL)
+		undelete_loss_print(&h->loss);
 	if (h->deleted.skipped_dirs > 0)
 		fprintf(stderr,
 			"Directories that this user cannot list were left "
@@ -400,6 +407,7 @@ int command_history(struct cli *cli, int argc, char **argv)
 	}
 	versions_free(&h.versions);
 	versions_free(&h.deleted);
+	undelete_loss_free(&h.loss);
 	free(h.path);
 	return status;
 }

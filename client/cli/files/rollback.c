@@ -15,12 +15,14 @@
 #include "client/cli/copy/transfer.h"
 #include "client/cli/files/rollback_guard.h"
 #include "client/cli/files/rollback_quota.h"
+#include "client/cli/files/rollback_reach.h"
 #include "client/cli/question.h"
 #include "client/tree/walk.h"
 #include "common/check.h"
 #include "common/output/quote.h"
 #include "common/pastino.h"
 #include "common/volume_layout.h"
+#include "storaged/core/auth/acl.h"
 
 #define THREADS 32u /* their changes share commits */
 /* The second pass shrinks files, and the third grows others. The limit is for
@@ -30,15 +32,13 @@
  * not have it open. */
 #define IDLE_PASSES_MAX 10u
 #define IDLE_S		1u
-/* An undelete gives a directory this mode until all its names are back. So the
- * next run knows that an interrupted one has made it. */
-#define UNFINISHED_MODE (S_ISVTX | S_IRWXU)
 
 struct rollback {
 	const struct rollback_order *order;
 	struct transfer transfer;
 	struct rollback_undo undo;
 	struct rollback_guard guard;
+	struct rollback_reach reach;
 	bool only_counts; /* a dry run that names no files */
 	bool has_stopped;
 	_Atomic bool lacks_moment;
@@ -56,10 +56,12 @@ struct rollback {
 /* Facts about an inode, earlier or present: their numbers differ. */
 struct note {
 	uint64_t ino;
-	uint64_t twin;	     /* earlier: the present inode that stands for it */
-	bool is_twin;	     /* the rest is for present inodes */
-	bool is_inside;	     /* all its names are to be replaced */
-	bool is_overwritten; /* by this restore */
+	uint64_t twin; /* earlier: the present inode that stands for it */
+	struct rollback_ways ways;   /* earlier: to the names of a directory */
+	enum rollback_rights rights; /* earlier: of a directory */
+	bool is_twin;		     /* the rest is for present inodes */
+	bool is_inside;		     /* all its names are to be replaced */
+	bool is_overwritten;	     /* by this restore */
 	unsigned int pass;
 	uint32_t blocked_names; /* in that pass */
 	bool lacks_quota;	/* a directory, which is to get these limits */
@@ -203,7 +205,7 @@ static enum rfs_err restore_owner(const struct raftfs_attr *then,
 	return err == RFS_ERR_PERM ? RFS_ERR_OK : err;
 }
 
-/* A second undelete leaves the file alone, so root needs other commands. */
+/* A second undelete leaves a file alone, so root needs other commands. */
 static void report_owner(const char *path, const struct raftfs_attr *then)
 {
 	char *word = quote_name(path);
@@ -220,6 +222,20 @@ static void report_owner(const char *path, const struct raftfs_attr *then)
 	free(word);
 }
 
+/* The file never has the saved ACL, not even for an instant. */
+static enum rfs_err restore_xattrs_with(const struct reach_gate *gate,
+					const struct handle *then,
+					const struct handle *now)
+{
+	enum rfs_err err = handle_match_xattrs_but(then, now, ACL_ACCESS_NAME);
+
+	if (err == RFS_ERR_OK)
+		err = now->ops->setxattr(now, ACL_ACCESS_NAME,
+					 gate->acl_bytes > 0 ? gate->acl : NULL,
+					 gate->acl_bytes);
+	return err == RFS_ERR_NODATA ? RFS_ERR_OK : err;
+}
+
 /* The owner comes first, because a change of it removes privileges. */
 static enum rfs_err restore_attributes(struct rollback *r,
 				       const struct walk_item *item,
@@ -227,30 +243,96 @@ static enum rfs_err restore_attributes(struct rollback *r,
 {
 	const struct handle *then = &item->from;
 	const bool is_undelete = r->order->choice != NULL;
+	struct gates *gates = &r->reach.gates;
+	/* Set only if the file cannot have its saved permissions. */
+	struct reach_gate *gate = item->depth == 0 ? r->reach.narrowed : NULL;
 	struct raftfs_attr want = then->attr;
-	enum rfs_err err = restore_owner(&then->attr, now);
-	const bool lacks_owner =
-		err == RFS_ERR_OK &&
-		(want.uid != now->attr.uid || want.gid != now->attr.gid);
 
-	if (lacks_owner && is_undelete) {
+	if (gate != NULL)
+		want.uid = gate->uid;
+	enum rfs_err err = restore_owner(&want, now);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (want.uid != now->attr.uid || want.gid != now->attr.gid) {
 		flockfile(stderr);
-		report_owner(item->to_path, &then->attr);
+		if (is_undelete)
+			report_owner(item->to_path, &then->attr);
+		else
+			r->lacks_rights = true;
 		funlockfile(stderr);
-	} else if (lacks_owner) {
-		r->lacks_rights = true;
 	}
-	want.mode = put_file_mode(&then->attr, &now->attr);
-	/* Another group gets no more rights than everybody had. */
-	if (is_undelete && want.gid != now->attr.gid)
-		want.mode &= ~(uint32_t)S_IRWXG | (want.mode & S_IRWXO) << 3;
+	if (want.gid != now->attr.gid && !S_ISLNK(want.mode)) {
+		if (gate == NULL)
+			err = gates_read(gates, then, NULL, &gate);
+		if (err != RFS_ERR_OK)
+			return err;
+		reach_change_group(gate, now->attr.gid, gates->caller_uid);
+	}
+	if (gate != NULL)
+		want.mode = gate->mode;
+	want.mode = put_file_mode(&want, &now->attr);
 	want.uid = now->attr.uid;
 	want.gid = now->attr.gid;
-	if (err == RFS_ERR_OK)
-		err = handle_match_xattrs(then, now, true);
+	err = gate != NULL ? restore_xattrs_with(gate, then, now)
+			   : handle_match_xattrs(then, now, true);
 	if (err == RFS_ERR_OK)
 		err = now->ops->refresh(now);
 	return err == RFS_ERR_OK ? handle_match_attr(now, &want) : err;
+}
+
+/* Closes a directory that exists to all but its earlier owner. */
+static enum rfs_err make_unfinished(struct walk_item *item)
+{
+	struct handle *now = &item->to;
+	const struct raftfs_attr want = {
+		.mode = ROLLBACK_UNFINISHED_MODE | (now->attr.mode & S_ISGID),
+		.uid = item->from.attr.uid,
+		.gid = now->attr.gid,
+	};
+	const enum rfs_err err = now->ops->set(now, &want, RAFTFS_SET_MODE);
+
+	return err == RFS_ERR_OK ? restore_owner(&want, now) : err;
+}
+
+/* --- who can reach the files --- */
+
+static struct rollback_ways ways_to(struct rollback *r,
+				    const struct walk_item *item)
+{
+	return item->parent != NULL
+		       ? read_note(r, item->parent->from.attr.ino).ways
+		       : r->reach.top;
+}
+
+static enum rfs_err enter_ways(struct rollback *r, struct walk_item *item)
+{
+	struct rollback_ways inner;
+	enum rollback_rights rights;
+	const enum rfs_err err = rollback_reach_enter(
+		&r->reach, item, ways_to(r, item),
+		rollback_guard_may_set(&r->guard, item), &inner, &rights);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	pthread_mutex_lock(&r->lock);
+	struct note *note = edit_note(r, item->from.attr.ino);
+
+	/* In a later pass, the directory holds the files of the first one. */
+	if (note->rights == ROLLBACK_RIGHTS_KEPT) {
+		rights = ROLLBACK_RIGHTS_KEPT;
+	} else {
+		note->ways = inner;
+		note->rights = rights;
+	}
+	pthread_mutex_unlock(&r->lock);
+	if (rights == ROLLBACK_RIGHTS_KEPT && r->pass == 1 && !r->only_counts)
+		gates_say_kept(item->to_path, inner.then);
+	if (rights == ROLLBACK_RIGHTS_FIRST && !is_dry(r))
+		return restore_attributes(r, item, &item->to);
+	return rights == ROLLBACK_RIGHTS_CLOSED && !is_dry(r)
+		       ? make_unfinished(item)
+		       : RFS_ERR_OK;
 }
 
 /* --- files --- */
@@ -345,7 +427,8 @@ static enum rfs_err overwrite(struct rollback *r, struct walk_item *item)
 	edit_note(r, now->attr.ino)->is_overwritten = true;
 	pthread_mutex_unlock(&r->lock);
 	if (!(now->attr.mode & S_IWUSR) ||
-	    now->attr.mode != item->from.attr.mode)
+	    now->attr.mode != item->from.attr.mode ||
+	    now->attr.gid != item->from.attr.gid)
 		err = now->ops->set(now, &writable, RAFTFS_SET_MODE);
 	if (err == RFS_ERR_OK)
 		err = put_file_overwrite(&item->from, now);
@@ -400,6 +483,8 @@ static enum rfs_err restore_name(struct rollback *r, struct walk_item *item)
 	}
 	enum rfs_err err = rollback_guard_rights(&r->guard, item);
 
+	if (err == RFS_ERR_OK)
+		err = rollback_reach_check(&r->reach, item, ways_to(r, item));
 	if (err == RFS_ERR_OK &&
 	    !only_tells(r, exists ? "replace" : "create", item))
 		err = replace(r, item, twin);
@@ -510,7 +595,8 @@ static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
 
 	if (err == RFS_ERR_OK)
 		err = item->to.ops->refresh(&item->to);
-	if (err != RFS_ERR_OK || is_unchanged(item))
+	if (err != RFS_ERR_OK || is_unchanged(item) ||
+	    read_note(r, item->from.attr.ino).rights == ROLLBACK_RIGHTS_KEPT)
 		return err;
 	err = rollback_guard_leave(&r->guard, item);
 	r->dirs_changed += err == RFS_ERR_OK;
@@ -521,10 +607,13 @@ static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
 
 static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 {
-	const struct raftfs_new as = {.who = item->from.who, .mode = S_IRWXU};
+	const struct raftfs_new as = {.who = item->from.who,
+				      .mode = ROLLBACK_UNFINISHED_MODE};
 	struct rollback *r = walk->ctx;
 	enum rfs_err err = rollback_guard_enter(&r->guard, item);
 
+	if (err == RFS_ERR_OK && is_dir(&item->from))
+		err = enter_ways(r, item);
 	if (err == RFS_ERR_OK && handle_is_open(&item->to) &&
 	    !is_dir(&item->to))
 		err = remove_present(r, item);
@@ -572,15 +661,19 @@ static enum rfs_err leave(struct walk *walk, struct walk_item *item)
 
 /* --- the walk of an undelete --- */
 
-static bool is_unfinished(const struct walk_item *item)
+static struct rollback_present find_present(const struct rollback *r,
+					    const struct walk_item *item)
 {
-	const struct handle *now = &item->to;
+	const struct rollback_choice *choice = r->order->choice;
 
-	return pastino_is(item->from.attr.ino) &&
-	       (item->is_new || ((now->attr.mode & (S_ISVTX | ACCESSPERMS)) ==
-					 UNFINISHED_MODE &&
-				 (now->attr.uid == now->who.uid ||
-				  now->attr.uid == item->from.attr.uid)));
+	/* The source may be a present directory, which was removed meanwhile.
+	 */
+	const bool is_earlier = pastino_is(item->from.attr.ino);
+
+	return item->is_new
+		       ? (struct rollback_present){item->to.attr.ino,
+						   is_earlier, is_earlier}
+		       : choice->find_present(choice->ctx, item->from.attr.ino);
 }
 
 static enum rfs_err choose_names(struct walk *walk, const struct walk_item *dir,
@@ -625,7 +718,7 @@ static enum rfs_err add_file(struct rollback *r, struct walk_item *item)
 static enum rfs_err visit_chosen(struct walk *walk, struct walk_item *item)
 {
 	const struct raftfs_new as = {.who = item->from.who,
-				      .mode = UNFINISHED_MODE};
+				      .mode = ROLLBACK_UNFINISHED_MODE};
 	struct rollback *r = walk->ctx;
 	enum rfs_err err = RFS_ERR_OK;
 
@@ -637,8 +730,19 @@ static enum rfs_err visit_chosen(struct walk *walk, struct walk_item *item)
 		return add_file(r, item);
 	if (!handle_is_open(&item->to))
 		err = transfer_make_dir(&r->transfer, item, &as);
-	r->dirs_made += item->is_new;
-	if (err == RFS_ERR_OK && !is_dry(r) && is_unfinished(item))
+	if (err != RFS_ERR_OK)
+		return err;
+	const struct rollback_present present = find_present(r, item);
+
+	if (present.ino != item->to.attr.ino)
+		return handle_refuse(RFS_ERR_EXIST,
+				     "a program has made this directory "
+				     "meanwhile; repeat this command");
+	r->dirs_made += present.gets_attributes || item->is_new;
+	if (present.gets_attributes && !item->is_new &&
+	    !only_tells(r, "change", item))
+		err = make_unfinished(item);
+	if (err == RFS_ERR_OK && !is_dry(r) && present.gets_quota)
 		err = begin_quota(r, item);
 	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
 }
@@ -676,12 +780,12 @@ static enum rfs_err leave_chosen(struct walk *walk, struct walk_item *item)
 	for (size_t i = 0; i < late.count && !walk->is_stopped; i++)
 		add_late_file(walk, item, &late.entries[i]);
 	listing_free(&late);
-	if (err != RFS_ERR_OK || walk->is_stopped || is_dry(r) ||
-	    !is_unfinished(item))
+	if (err != RFS_ERR_OK || walk->is_stopped || is_dry(r))
 		return err;
 	err = end_quota(r, item);
-	if (err == RFS_ERR_OK)
-		err = item->to.ops->refresh(&item->to);
+	if (err != RFS_ERR_OK || !find_present(r, item).gets_attributes)
+		return err;
+	err = item->to.ops->refresh(&item->to);
 	return err == RFS_ERR_OK ? restore_attributes(r, item, &item->to) : err;
 }
 
@@ -747,6 +851,8 @@ static bool run_pass(struct rollback *r)
 	struct walk walk;
 	enum rfs_err err = locate(r, &place);
 
+	if (err == RFS_ERR_OK && r->pass == 1 && r->order->choice == NULL)
+		err = rollback_reach_begin(&r->reach, &place);
 	if (err != RFS_ERR_OK) {
 		transfer_fail_handle(&r->transfer, path, err);
 		if (err == RFS_ERR_NOENT)
@@ -857,7 +963,8 @@ static void print_additions(const struct rollback *r)
 		fprintf(stderr,
 			"raftfs: %s; repeat this command for the rest\n",
 			r->lacks_moment
-				? "the window or the tree has changed meanwhile"
+				? "a part of the deletion is no longer kept, "
+				  "or the tree has changed meanwhile"
 				: "the undelete has stopped");
 }
 
@@ -867,7 +974,17 @@ static void run(struct rollback *r, struct cli *cli)
 	pthread_mutex_init(&r->lock, NULL);
 	transfer_begin(&r->transfer, cli, "snapshot restore");
 	r->transfer.progress = false;
+	r->reach = (struct rollback_reach){
+		.source = {.dir = r->order->source_dir,
+			   .file = r->order->source},
+		.path = r->order->path,
+		.is_new_path = r->order->must_be_new,
+		.keeps_new = r->order->keeps_new,
+		.is_undo = r->order->undo.source != NULL,
+	};
+	gates_init(&r->reach.gates, cli->fs, cli->who);
 	run_passes(r);
+	gates_free(&r->reach.gates);
 	tdestroy(r->notes, free);
 	tdestroy(r->reported, free);
 }

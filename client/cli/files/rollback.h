@@ -16,10 +16,18 @@
 #include "client/cli/files/rollback_undo.h"
 #include "client/tree/handle.h"
 
+/* What an undelete does with a directory that exists. */
+struct rollback_present {
+	/* The directory that the choice has checked; 0 if there was none. */
+	uint64_t ino;
+	bool gets_quota;
+	bool gets_attributes;
+};
+
 /* Callbacks with which `raftfs undelete` supplies the files to restore, which
  * come from several earlier states of the tree. These names are only added:
- * nothing is replaced or removed, and an existing directory keeps its
- * attributes. Any thread may call the callbacks. */
+ * nothing is replaced or removed. The choice has made the check of
+ * common/reach.h. Any thread may call the callbacks. */
 struct rollback_choice {
 	/* Lists, sorted, the names to restore from the directory `dir` of the
 	 * earlier tree. Some files are "late": they must be restored after
@@ -31,14 +39,19 @@ struct rollback_choice {
 	 * link to an existing file. Returns that existing file's inode number,
 	 * or 0 if no link is to be made. */
 	uint64_t (*find_twin)(const void *ctx, uint64_t ino);
+	/* Describes what has the name of the earlier directory `dir` now. */
+	struct rollback_present (*find_present)(const void *ctx, uint64_t dir);
 	const void *ctx;
 };
 
 struct rollback_order {
 	struct handle source; /* the file or directory in the earlier tree */
-	const char *path;     /* the destination in the present tree */
-	bool keeps_new;	      /* keep names that the earlier tree lacks */
-	bool must_be_new;     /* path must not exist */
+	/* The directory that holds it there; not open for a path without a last
+	 * name, and for an undelete. */
+	struct handle source_dir;
+	const char *path; /* the destination in the present tree */
+	bool keeps_new;	  /* keep names that the earlier tree lacks */
+	bool must_be_new; /* path must not exist */
 	struct rollback_undo undo;
 	/* Selects the names to restore, for an undelete. NULL restores the
 	 * whole source. */

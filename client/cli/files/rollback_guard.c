@@ -282,6 +282,12 @@ static bool would_lose_group(const struct rollback_guard *guard,
 		((now->mode & S_ISGID) && then->mode != now->mode));
 }
 
+bool rollback_guard_may_set(const struct rollback_guard *guard,
+			    const struct walk_item *item)
+{
+	return !would_lose_group(guard, item);
+}
+
 enum rfs_err rollback_guard_leave(const struct rollback_guard *guard,
 				  struct walk_item *item)
 {

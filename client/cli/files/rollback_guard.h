@@ -49,6 +49,11 @@ RFS_MUST_USE enum rfs_err
 rollback_guard_leave(const struct rollback_guard *guard,
 		     struct walk_item *item);
 
+/* Returns false if rollback_guard_leave() will not let the restore set the
+ * attributes of this directory, which both trees have. */
+bool rollback_guard_may_set(const struct rollback_guard *guard,
+			    const struct walk_item *item);
+
 /* Checks that an undo, with the caller's rights, could create the present file
  * item->to again. */
 RFS_MUST_USE enum rfs_err

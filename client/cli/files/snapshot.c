@@ -245,6 +245,7 @@ static int restore(struct cli *cli, char **operands,
 		fprintf(stderr, "raftfs: warning: %s means the whole tree\n",
 			path);
 	order.source = source.file;
+	order.source_dir = source.dir;
 	if (!cli->is_dry)
 		snapshot_window_pin(cli->fs, order.source.attr.ino, false);
 	raftfs_set_root(cli->fs, RAFTFS_ROOT_INO);

@@ -7,11 +7,11 @@
 
 #include "client/cli/files/host_paths.h"
 #include "client/cli/files/undelete_choice.h"
+#include "client/cli/files/undelete_loss.h"
+#include "client/cli/files/undelete_reach.h"
 #include "client/lib/when.h"
 #include "common/os/clock.h"
 #include "common/output/show.h"
-
-#define SINCE_EVER_NS 1
 
 static int explain_absence(struct cli *cli, const char *path)
 {
@@ -38,6 +38,26 @@ static int explain_absence(struct cli *cli, const char *path)
 				    show_time(history.oldest_ns, time)));
 }
 
+static int refuse_foreign(const char *path, const struct undelete_name *dir)
+{
+	return cli_fail_handle(
+		path, handle_refuse(RFS_ERR_EXIST,
+				    "user %" PRIu32
+				    " has made a directory of the name %s; "
+				    "rename that first, or give it its earlier "
+				    "owner",
+				    dir->now.uid, dir->name));
+}
+
+static void mention_overwritten(void)
+{
+	fputs("raftfs: for files that were overwritten, \"raftfs history "
+	      "FILE\" "
+	      "lists the versions, and \"raftfs snapshot restore TIME PATH\" "
+	      "puts them back\n",
+	      stderr);
+}
+
 /* Returns CLI_OK if the path was deleted, or is a directory. */
 static int check_target(const struct undelete_tree *tree, const char *path)
 {
@@ -47,6 +67,10 @@ static int check_target(const struct undelete_tree *tree, const char *path)
 	const bool is_unknown =
 		deepest->now.ino == 0 && deepest->then.attr.ino == 0;
 
+	for (const struct undelete_name *at = deepest; at != NULL;
+	     at = at->parent)
+		if (at->is_foreign && is_unknown)
+			return refuse_foreign(path, at);
 	if (is_unknown && deepest->was_moved)
 		return cli_fail_handle(
 			path,
@@ -65,8 +89,7 @@ static int check_target(const struct undelete_tree *tree, const char *path)
 	return cli_fail_handle(
 		path,
 		handle_refuse(RFS_ERR_EXIST,
-			      "it exists, and undelete overwrites nothing; "
-			      "\"raftfs history\" lists its earlier versions"));
+			      "it exists, and undelete overwrites nothing"));
 }
 
 static void report_left_out(const struct undelete_tree *tree,
@@ -74,11 +97,11 @@ static void report_left_out(const struct undelete_tree *tree,
 {
 	char time[SHOW_TIME_BYTES];
 
-	fflush(stdout);
-	if (choice->chosen_count == 0 && tree->target->now.ino != 0)
-		fputs("raftfs: for a file that was overwritten, see \"raftfs "
-		      "history FILE\"\n",
-		      stderr);
+	if (choice->exposed_count > 0)
+		fprintf(stderr,
+			"raftfs: left out, because more users could reach them "
+			"than before: %" PRIu64 "\n",
+			choice->exposed_count);
 	if (choice->taken_count > 0)
 		fprintf(stderr,
 			"raftfs: left out, because other files have their "
@@ -117,12 +140,51 @@ static void report_left_out(const struct undelete_tree *tree,
 			tree->closed_dir_count);
 }
 
+/* The command has found nothing to do in a path that exists. */
+static void explain_nothing(const struct undelete_tree *tree,
+			    const struct undelete_choice *choice)
+{
+	struct raftfs_history history;
+	char time[SHOW_TIME_BYTES];
+
+	fputs("raftfs: nothing was brought back, because ", stderr);
+	if (choice->exposed_count + choice->taken_count + choice->others_count +
+			    choice->tidied_count >
+		    0 ||
+	    (choice->chosen_count == 0 && choice->earlier_count > 0))
+		fputs("the missing names were left out\n", stderr);
+	else if (choice->chosen_count > 0)
+		fputs("the deleted names are back already\n", stderr);
+	else if (raftfs_history(tree->cli->fs, &history) == RFS_ERR_OK &&
+		 history.window_ns != 0)
+		fprintf(stderr,
+			"neither a snapshot nor the window shows a deleted "
+			"file "
+			"there%s; the window begins at %.*s\n",
+			tree->gates.caller_uid != 0 ? " to this user" : "",
+			SHOW_SECONDS_LENGTH,
+			show_time(history.oldest_ns, time));
+	else
+		fputs("no snapshot shows a deleted file there, and the cluster "
+		      "has no window\n",
+		      stderr);
+}
+
+/* Trees that end while they are read give STALE, or NOENT for their times. */
+static int fail_to_choose(const char *path, enum rfs_err err)
+{
+	return err == RFS_ERR_STALE || err == RFS_ERR_NOENT
+		       ? cli_fail_handle(path, undelete_tree_refuse_stale())
+		       : cli_fail(path, err);
+}
+
 static int bring_back(struct undelete_tree *tree, const char *path,
 		      int64_t since_ns)
 {
 	struct cli *cli = tree->cli;
 	struct undelete_choice choice = {.since_ns = since_ns};
-	const enum rfs_err err = undelete_choice_make(&choice, tree);
+	struct undelete_loss loss = {.dir = NULL};
+	enum rfs_err err = undelete_choice_make(&choice, tree);
 	const struct rollback_choice chosen =
 		undelete_choice_for_rollback(&choice);
 	const struct rollback_order order = {
@@ -132,8 +194,10 @@ static int bring_back(struct undelete_tree *tree, const char *path,
 	};
 	int status;
 
+	if (err == RFS_ERR_OK)
+		err = undelete_loss_of_choice(tree, &choice, &loss);
 	if (err != RFS_ERR_OK)
-		status = cli_fail(path, err);
+		status = fail_to_choose(path, err);
 	else if (choice.chosen_count == 0 && choice.others_count > 0 &&
 		 tree->target->now.ino == 0)
 		status = cli_fail(path, RFS_ERR_ACCESS);
@@ -144,17 +208,22 @@ static int bring_back(struct undelete_tree *tree, const char *path,
 				RFS_ERR_NOENT,
 				"it was deleted before the time of --since"));
 	else if (choice.chosen_count == 0 && tree->target->is_foreign)
-		status = cli_fail_handle(
-			path, handle_refuse(RFS_ERR_EXIST,
-					    "user %" PRIu32
-					    " has made a directory of this "
-					    "name; rename that first, or give "
-					    "it its earlier owner",
-					    tree->target->now.uid));
+		status = refuse_foreign(path, tree->target);
 	else
 		status = rollback_run(cli, &order);
-	if (err == RFS_ERR_OK)
+	fflush(stdout);
+	if (err == RFS_ERR_OK) {
+		if (status == CLI_OK && choice.missing_count == 0)
+			explain_nothing(tree, &choice);
 		report_left_out(tree, &choice);
+		if (choice.missing_count == 0)
+			mention_overwritten();
+	}
+	if (loss.dir != NULL)
+		undelete_loss_print(&loss);
+	if (loss.dir != NULL || choice.exposed_count > 0)
+		status = cli_worst(status, CLI_FAILED);
+	undelete_loss_free(&loss);
 	undelete_choice_free(&choice);
 	return status;
 }
@@ -168,10 +237,14 @@ static int undelete(struct cli *cli, const char *given, int64_t since_ns)
 	if (status != CLI_OK)
 		return status;
 	status = undelete_tree_read(&tree, cli, path);
-	if (status == CLI_OK)
+	if (status == CLI_OK) {
+		undelete_reach_find_foreign(&tree);
 		status = check_target(&tree, path);
-	if (status == CLI_OK)
-		status = bring_back(&tree, path, since_ns);
+		if (status == CLI_OK)
+			status = bring_back(&tree, path, since_ns);
+		else
+			mention_overwritten();
+	}
 	undelete_tree_free(&tree);
 	free(path);
 	return status;
@@ -197,7 +270,7 @@ static int read_since(const struct options *options, int64_t *since_ns)
 {
 	struct when when;
 
-	*since_ns = options->takes_all ? SINCE_EVER_NS : 0;
+	*since_ns = options->takes_all ? UNDELETE_SINCE_EVER_NS : 0;
 	if (options->since == NULL)
 		return CLI_OK;
 	if (options->takes_all)
@@ -208,7 +281,7 @@ static int read_since(const struct options *options, int64_t *since_ns)
 				 "undelete: --since %s: expected " WHEN_FORMS,
 				 options->since);
 	*since_ns = when.ns + (when.relative ? clock_wall_ns() : 0);
-	*since_ns = MAX(*since_ns, SINCE_EVER_NS);
+	*since_ns = MAX(*since_ns, UNDELETE_SINCE_EVER_NS);
 	return CLI_OK;
 }
 

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/cli/files/undelete_reach.h"
 #include "client/cli/files/undelete_work.h"
-#include "client/lib/session.h"
 #include "client/tree/draft.h"
 #include "common/check.h"
 #include "common/pastino.h"
@@ -24,7 +24,6 @@ struct chooser {
 	/* The same if work is ignored, and only a long pause ends a deletion.
 	 */
 	int64_t widest_stamp_ns;
-	uint32_t uid; /* the user for whom the node takes the caller */
 };
 
 static bool was_deleted(const struct undelete_name *name)
@@ -286,7 +285,7 @@ static void count_left_out(struct chooser *c, const struct undelete_name *name)
 static bool is_of_other_user(const struct chooser *c,
 			     const struct undelete_name *name)
 {
-	return c->uid != 0 && name->then.attr.uid != c->uid;
+	return !gates_may_change(&c->tree->gates, &name->then.attr);
 }
 
 static void judge(struct chooser *c, struct undelete_name *name)
@@ -453,27 +452,42 @@ static uint64_t find_twin(const void *ctx, uint64_t ino)
 	return name != NULL ? name->twin : 0;
 }
 
+static struct rollback_present find_present(const void *ctx, uint64_t dir)
+{
+	const struct undelete_choice *choice = ctx;
+	const struct undelete_name *name = table_find(&choice->sources, dir);
+
+	CHECK(name != NULL);
+	return (struct rollback_present){name->now.ino, name->gets_quota,
+					 name->gets_attributes};
+}
+
 struct rollback_choice
 undelete_choice_for_rollback(const struct undelete_choice *choice)
 {
-	return (struct rollback_choice){list_chosen, find_twin, choice};
+	return (struct rollback_choice){list_chosen, find_twin, find_present,
+					choice};
 }
 
-static uint32_t find_uid(const struct cli *cli)
+static void find_first(struct chooser *c)
 {
-	struct dial_export export;
+	const struct undelete_name **first = &c->choice->first;
 
-	if (session_is_remote(cli->fs) && session_export(cli->fs, &export) &&
-	    (export.squashes_all || (cli->who.uid == 0 && !export.trusts_root)))
-		return export.anon_uid;
-	return cli->who.uid;
+	if (c->first_stamp_ns != c->widest_stamp_ns)
+		return;
+	for (const struct undelete_name *at = c->tree->root; at != NULL;
+	     at = at->next)
+		if (at->is_chosen && marks_deletion(c, at) &&
+		    is_in_deletion(c, at) &&
+		    (*first == NULL ||
+		     at->then.stamp_ns < (*first)->then.stamp_ns))
+			*first = at;
 }
 
 enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 				  struct undelete_tree *tree)
 {
-	struct chooser c = {choice, tree, INT64_MAX, INT64_MAX,
-			    find_uid(tree->cli)};
+	struct chooser c = {choice, tree, INT64_MAX, INT64_MAX};
 	struct undelete_name *name;
 
 	if (choice->since_ns == 0)
@@ -484,13 +498,20 @@ enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 	for (name = tree->root; name != NULL; name = name->next)
 		if (was_deleted(name) && kind_of(&c, name) == KIND_JOURNAL)
 			judge_journal(&c, name);
+	find_first(&c);
+	for (name = tree->root; name != NULL; name = name->next)
+		if (name->is_chosen && S_ISDIR(name->then.attr.mode))
+			find_earlier_mtime(&c, name);
+	choice->exposed_count = undelete_reach_check(tree);
 	find_links(tree);
+	/* The walk always visits the root. */
 	for (name = tree->root; name != NULL; name = name->next) {
 		const uint64_t *ino = &source_of(name)->ino;
 
-		if (name->is_chosen && S_ISDIR(name->then.attr.mode))
-			find_earlier_mtime(&c, name);
-		if (name->is_chosen &&
+		choice->missing_count +=
+			name->is_chosen &&
+			(name->now.ino == 0 || name->gets_attributes);
+		if ((name->is_chosen || name == tree->root) &&
 		    table_find(&choice->sources, *ino) == NULL)
 			CHECK(table_add(&choice->sources, name, &name->link,
 					ino));

@@ -24,6 +24,8 @@
  * separate deletions by the user. The value equals a mount's default time limit
  * for a call that waits for the cluster. */
 #define UNDELETE_PAUSE_NS (30 * NS_PER_SEC)
+/* The value of since_ns that takes all that is kept. */
+#define UNDELETE_SINCE_EVER_NS 1
 
 struct undelete_choice {
 	/* Input: restore all that was deleted since this cluster time. With 0,
@@ -49,6 +51,14 @@ struct undelete_choice {
 	/* The oldest of the removals counted in tidied_count happened after
 	 * this cluster time. */
 	int64_t tidied_ns;
+	/* The number of names that stay deleted, because more users could reach
+	 * them than before. */
+	uint64_t exposed_count;
+	/* The number of chosen names that the undelete creates or changes. */
+	uint64_t missing_count;
+	/* The chosen name that was deleted first. NULL if there is none, or if
+	 * a program's work shows that the deletion began with that name. */
+	const struct undelete_name *first;
 	uint64_t others_count; /* names that belong to other users */
 	/* True if some program was creating files during the deletion. */
 	bool overlaps_work;
@@ -57,8 +67,9 @@ struct undelete_choice {
 };
 
 /* Sets is_chosen in the names of the tree that are to be restored. tree->target
- * must be set. Errors come only from the cluster. Call undelete_choice_free()
- * in any case, before the tree is freed. */
+ * must be set. Prints the names that it refuses. Errors come only from the
+ * cluster. Call undelete_choice_free() in any case, before the tree is freed.
+ */
 RFS_MUST_USE enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 					       struct undelete_tree *tree);
 void undelete_choice_free(struct undelete_choice *choice);

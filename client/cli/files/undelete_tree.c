@@ -12,7 +12,7 @@
 
 #define DEPTH_MAX 2048u /* Each level takes room on the stack. */
 
-/* One file that has or had a name. `version` owns its name and its `at`. */
+/* One file that has or had a name. `version` owns its strings. */
 struct sighting {
 	struct version version; /* fate VERSION_CURRENT: it has the name now */
 	/* The data of a deleted volume. It is taken from one moment, because
@@ -46,7 +46,8 @@ static void add_sighting(struct sightings *all, struct version version,
 	}
 	version.name = copy_text(version.name);
 	version.at = copy_text(version.at);
-	version.dir_path = NULL;
+	if (version.dir_path != NULL)
+		version.dir_path = copy_text(version.dir_path);
 	all->list[all->count++] = (struct sighting){version, is_frozen};
 }
 
@@ -55,6 +56,7 @@ static void free_sightings(struct sightings *all)
 	for (size_t i = 0; i < all->count; i++) {
 		free(all->list[i].version.name);
 		free(all->list[i].version.at);
+		free(all->list[i].version.dir_path);
 	}
 	free(all->list);
 }
@@ -68,11 +70,15 @@ static enum rfs_err add_listing(struct raftfs *fs, uint64_t dir,
 
 	if (err != RFS_ERR_OK)
 		return err;
+	if (model.version.dir_path != NULL)
+		CHECK(asprintf(&model.version.dir_path, "%s/%s",
+			       model.version.dir_path, model.version.name) > 0);
 	for (size_t i = 0; i < names.count; i++) {
 		model.version.name = names.entries[i].name;
 		model.version.attr = names.entries[i].attr;
 		add_sighting(all, model.version, model.is_frozen);
 	}
+	free(model.version.dir_path);
 	listing_free(&names);
 	return RFS_ERR_OK;
 }
@@ -238,18 +244,6 @@ static bool was_deleted(const struct undelete_name *name,
 		is_copy(&name->now, &version->attr));
 }
 
-/* In a directory such as /tmp, another user could take the name of a deleted
- * directory, and so get its files. */
-static bool is_foreign(const struct undelete_tree *tree,
-		       const struct undelete_name *name,
-		       const struct raftfs_attr *then)
-{
-	const uint32_t uid = name->now.uid;
-
-	return S_ISDIR(name->now.mode) && uid != then->uid && uid != 0 &&
-	       uid != tree->cli->who.uid;
-}
-
 static struct undelete_name *add_name(struct undelete_tree *tree,
 				      struct undelete_name *parent,
 				      const struct sighting *list, size_t count)
@@ -270,7 +264,8 @@ static struct undelete_name *add_name(struct undelete_tree *tree,
 		name->then = *version;
 		name->then.name = NULL;
 		name->then.at = copy_text(version->at);
-		name->is_foreign = is_foreign(tree, name, &version->attr);
+		if (version->dir_path != NULL)
+			name->then.dir_path = copy_text(version->dir_path);
 	}
 	*(tree->last != NULL ? &tree->last->next : &tree->root) = name;
 	tree->last = name;
@@ -326,6 +321,14 @@ static int fail_at(const struct undelete_name *name, enum rfs_err err)
 	return status;
 }
 
+enum rfs_err undelete_tree_refuse_stale(void)
+{
+	return handle_refuse(RFS_ERR_STALE,
+			     "a part of the deletion is no longer kept, or the "
+			     "tree has changed meanwhile; repeat this command "
+			     "for the rest");
+}
+
 static int read_names(struct undelete_tree *tree, const struct visit *dir,
 		      char *wanted, struct sightings *all)
 {
@@ -334,12 +337,13 @@ static int read_names(struct undelete_tree *tree, const struct visit *dir,
 
 		if (!S_ISDIR(version->attr.mode) ||
 		    (version->fate != VERSION_CURRENT &&
-		     (version->fate != VERSION_DELETED ||
-		      is_foreign(tree, dir->name, &version->attr))))
+		     version->fate != VERSION_DELETED))
 			continue;
 		const enum rfs_err err = handle_error_of_cluster(add_names_of(
 			tree->cli->fs, &dir->list[i], wanted, all));
 
+		if (err == RFS_ERR_STALE)
+			return fail_at(dir->name, undelete_tree_refuse_stale());
 		if (err == RFS_ERR_ACCESS && dir->name->is_inside &&
 		    dir->name != tree->target)
 			tree->closed_dir_count++;
@@ -457,6 +461,7 @@ int undelete_tree_read(struct undelete_tree *tree, struct cli *cli,
 		raftfs_walk(cli->fs, "/", true, &root.version.attr);
 
 	*tree = (struct undelete_tree){.cli = cli};
+	gates_init(&tree->gates, cli->fs, cli->who);
 	if (err != RFS_ERR_OK)
 		return cli_fail(path, err);
 	return read_below(tree, &(struct visit){add_name(tree, NULL, &root, 1),
@@ -465,11 +470,13 @@ int undelete_tree_read(struct undelete_tree *tree, struct cli *cli,
 
 void undelete_tree_free(struct undelete_tree *tree)
 {
+	gates_free(&tree->gates);
 	free(tree->changes);
 	for (struct undelete_name *name; (name = tree->root) != NULL;) {
 		tree->root = name->next;
 		free(name->children);
 		free(name->then.at);
+		free(name->then.dir_path);
 		free(name->name);
 		free(name);
 	}

@@ -11,6 +11,7 @@
 
 #include "client/cli/cli.h"
 #include "client/lib/versions.h"
+#include "client/cli/gates.h"
 #include "common/table.h"
 
 struct undelete_name {
@@ -20,7 +21,7 @@ struct undelete_name {
 	/* The present file; ino is 0 if there is none. */
 	struct raftfs_attr now;
 	/* The last deleted file of this name; attr.ino is 0 if there is none.
-	 * Of the strings in this struct, only `at` is set. */
+	 * Of the strings in this struct, only `at` and `dir_path` are set. */
 	struct version then;
 	struct undelete_name **children; /* sorted by name */
 	size_t child_count;
@@ -34,9 +35,20 @@ struct undelete_name {
 	/* The directory is a volume of a CSI or Docker volume driver: it
 	 * contains the file in which the driver describes a volume. */
 	bool is_volume;
-	/* The directory was deleted, and another user has made a new one of
-	 * this name. */
+
+	/* undelete_reach.h sets the next fields. is_foreign means that the
+	 * directory was deleted, and that a user who had no part in it has made
+	 * a new one of this name. */
 	bool is_foreign;
+	/* The directory stands for a deleted one, but the user who has made it
+	 * could not give it its owner. */
+	bool is_stand_in;
+	/* The present directory gets these from the deleted one. */
+	bool gets_quota, gets_attributes;
+	/* The gates of the directory and those above it: now, and after the
+	 * undelete. NULL until they are needed. */
+	struct reach_gate *present_way;
+	const struct reach_gate *way;
 
 	/* undelete_choice_make() sets the remaining fields. is_chosen means
 	 * that the name is to be restored. */
@@ -74,6 +86,7 @@ struct undelete_change {
 
 struct undelete_tree {
 	struct cli *cli;
+	struct gates gates;
 	struct undelete_name *root; /* the first in the list of all names */
 	struct undelete_name *last;
 	/* The path that the user asked for; NULL if nothing is known of it. */
@@ -83,7 +96,7 @@ struct undelete_tree {
 	uint64_t closed_dir_count;
 	struct undelete_change *changes;
 	size_t change_count, change_room;
-	enum rfs_err err; /* the first error of undelete_tree_find_beside() */
+	enum rfs_err err; /* the first error while the choice is made */
 };
 
 /* Reads the present and the deleted names on the way to `path` and below it.
@@ -92,6 +105,10 @@ struct undelete_tree {
 RFS_MUST_USE int undelete_tree_read(struct undelete_tree *tree, struct cli *cli,
 				    const char *path);
 void undelete_tree_free(struct undelete_tree *tree);
+
+/* Records as in handle.h that an earlier tree has ended while it was read.
+ * Returns STALE. */
+enum rfs_err undelete_tree_refuse_stale(void);
 
 /* Returns NULL if the directory has no such name. */
 struct undelete_name *undelete_tree_find(const struct undelete_name *dir,

@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# raftfs undelete and history say when the window has lost the start of a deletion, and only then.
+# shellcheck source=tests/system/lib/undelete.sh
+. "$(dirname "$0")/../lib/undelete.sh"
+
+LOST='a part of the deletion is no longer kept'
+HINT='raftfs snapshot restore TIME PATH'
+fill() { for name; do mkdir -p "$(dirname "$name")" && echo "$name" >"$name" || return; done; } # files
+is_whole() { ends 0 '' r history "/$1" && ! grep "$LOST" "$W/said" && ends 0 "$2" undelete "$M/$1" && ! grep "$LOST" "$W/said"; }
+is_half() { ends 0 "$LOST" r history "/$1" && ends 1 "$LOST" undelete "$M/$1" && grep -q "$2" "$W/said"; } # path text
+
+mkdir "$W/fast" && mounts+=("$W/fast") && "$MOUNT" -o fast "$SOCKET" "$W/fast" && cd "$M" &&
+	wait_until 20 r snapshot window default >/dev/null && fill {saved,newer}/{1..3} && r snapshot create monday >/dev/null &&
+	fill newer/{4,5} {flat,live,gone,logged}/{1..4} deep/a/{x,y}/{1,2} calm/{1,sub/2} edited/1 logged/log &&
+	mkdir calm/empty && cp -a calm copied &&
+	(cd "$W/fast" && fill {fast-half,fast-calm}/{1..4} fast-calm/sub/5 && sync .) && next_step || exit 1
+rm -r {flat,live,logged,saved}/{1,2} newer/{1,4} deep/a/x gone/* "$W/fast/fast-half/"{1,2} && sync "$W/fast" &&
+	echo new >edited/.1 && mv edited/.1 edited/1 && sleep 0.01 && echo more | tee -a logged/log >>calm/1 &&
+	r snapshot forget >/dev/null && rm -r flat live/* deep logged saved newer calm copied edited fast-{half,calm} || exit 1
+
+is_half flat 'files 2,' && has_names flat '3 4' && ends 1 "$LOST" undelete flat
+ok "the rest of a deletion comes back, and both commands say that its start is lost" $?
+is_half deep /deep/a && is_half live 'files 2,' && is_half logged 'files 3,' && is_half fast-half 'files 2,' &&
+	ends 0 "$LOST" r history / && [ "$(r history --json /live | jq .incomplete)" = true ]
+ok "also for a lost subdirectory, in a directory that stays, beside a log, and from a fast mount" $?
+is_half gone 'nothing was brought back' && grep -q "$HINT" "$W/said"
+ok "a deletion that is lost as a whole is reported too" $?
+is_half newer 'newer than the last snapshot' && is_whole saved 'files 3,'
+ok "a snapshot replaces the lost start, unless files were made after it" $?
+is_whole calm 'files 2,' && is_whole copied 'files 2,' && is_whole edited 'files 1,' && is_whole fast-calm 'files 5,'
+ok "a whole deletion at the start of a young window gets no warning" $?
+ends 0 'are back already' undelete calm && grep -q "$HINT" "$W/said" && fill fresh/1 &&
+	ends 0 'neither a snapshot nor the window shows a deleted file' undelete fresh && grep -q "$HINT" "$W/said" &&
+	ends 1 "$HINT" undelete fresh/1
+ok "an undelete that brings nothing back says why, and names the command for overwritten files" $?
+cd / || exit
