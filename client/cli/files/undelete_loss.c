@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/cli/files/rollback_reach.h"
 #include "common/check.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
@@ -259,6 +260,18 @@ static bool knows_deletion(const struct undelete_tree *tree)
 	return false;
 }
 
+static const struct undelete_name *
+find_abandoned(const struct undelete_tree *tree)
+{
+	const struct undelete_name *at = tree->target;
+
+	while (at != NULL &&
+	       !(at->is_inside && at->then.attr.ino == 0 &&
+		 S_ISDIR(at->now.mode) && rollback_is_unfinished(&at->now)))
+		at = at->next;
+	return at;
+}
+
 enum rfs_err undelete_loss_of_choice(const struct undelete_tree *tree,
 				     const struct undelete_choice *choice,
 				     struct undelete_loss *loss)
@@ -266,7 +279,13 @@ enum rfs_err undelete_loss_of_choice(const struct undelete_tree *tree,
 	const struct undelete_name *first = choice->first;
 	struct search s = {.fs = tree->cli->fs, .is_deep = true};
 	struct raftfs_history history;
+	const struct undelete_name *abandoned = find_abandoned(tree);
 
+	if (abandoned != NULL) {
+		loss->dir = undelete_tree_path(abandoned);
+		loss->is_unfinished = true;
+		return RFS_ERR_OK;
+	}
 	if (!S_ISDIR(tree->target->now.mode) &&
 	    !S_ISDIR(tree->target->then.attr.mode))
 		return RFS_ERR_OK;
@@ -372,6 +391,15 @@ void undelete_loss_print(const struct undelete_loss *loss)
 
 	fputs("raftfs: a part of the deletion is no longer kept: ", stderr);
 	quote_print(stderr, loss->dir);
+	if (loss->is_unfinished) {
+		fputs(" has the mode 1700 of an unfinished recovery, and no "
+		      "earlier tree has it; set its owner and mode, and get "
+		      "the "
+		      "missing files from a backup with \"raftfs restore "
+		      "--missing\"\n",
+		      stderr);
+		return;
+	}
 	fprintf(stderr,
 		" lost names until %.*s, and the window begins at %.*s; %s\n",
 		SHOW_SECONDS_LENGTH, show_time(loss->removed_ns, removed),

@@ -21,6 +21,9 @@ struct undelete_loss {
 	int64_t removed_ns, oldest_ns;
 	/* An older snapshot has the names that existed at its time. */
 	bool has_snapshot;
+	/* An interrupted undelete has left `dir` unfinished, and the earlier
+	 * trees with its names have ended since. The times are 0. */
+	bool is_unfinished;
 };
 
 /* Checks the deletion that an undelete has chosen. If it has found no deleted

@@ -251,9 +251,10 @@ static bool is_exposed(struct checker *c, const struct undelete_name *name)
 	const struct reach_gate *lost = NULL;
 	/* If the node has not found the earlier path, the present one may do.
 	 */
-	char *guess = then->dir_path == NULL ? undelete_tree_path(name->parent)
-					     : NULL;
-	const char *path = guess != NULL ? guess : then->dir_path;
+	char *path = then->dir_path != NULL ? strdup(then->dir_path)
+					    : undelete_tree_path(name->parent);
+
+	CHECK(path != NULL);
 	const struct earlier_dir *dir = find_earlier(
 		c, then->at, path, strcmp(path, "/") == 0 ? 0 : strlen(path));
 	/* An unknown way may have admitted only the file's owner. */
@@ -261,7 +262,7 @@ static bool is_exposed(struct checker *c, const struct undelete_name *name)
 		.uid = then->attr.uid, .gid = then->attr.gid, .mode = S_IRWXU};
 	const struct reach_gate *way = dir->way != NULL ? dir->way : &unknown;
 
-	free(guess);
+	free(path);
 	if (tree->err == RFS_ERR_OK)
 		tree->err = gates_find_lost(&tree->gates, &file, way,
 					    name->parent->way, &lost);

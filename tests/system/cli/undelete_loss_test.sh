@@ -33,4 +33,6 @@ ends 0 'are back already' undelete calm && grep -q "$HINT" "$W/said" && fill fre
 	ends 0 'neither a snapshot nor the window shows a deleted file' undelete fresh && grep -q "$HINT" "$W/said" &&
 	ends 1 "$HINT" undelete fresh/1
 ok "an undelete that brings nothing back says why, and names the command for overwritten files" $?
+mkdir -p stopped && mkdir -m 1700 stopped/dir && ends 1 "$LOST: /stopped/dir has the mode 1700" undelete stopped
+ok "a run that repeats an interrupted one says if the rest has gone meanwhile" $?
 cd / || exit
