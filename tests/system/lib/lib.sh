@@ -31,6 +31,7 @@
 #	prove_load          until this: "nothing acknowledged is lost, anywhere"
 #	mount_tree WHERE DIR [OPTIONS]  mount in the mode of this run: see modes.sh
 #	burst DIR...        make a mount with -o commit take these: see burst.py
+#	delegate DIR...     the same, but the delegation is still young; needs record_log
 #
 # The test fails if kill_daemon, pause, make_leader, cut or lossy could not do
 # its work, even if the caller ignores that.
@@ -353,6 +354,7 @@ has_data() { rfs "$1" stat --json "$2" | grep -q '"size": *[1-9]'; } # N path
 
 BURST=$PWD/tests/system/lib/burst.py
 burst() { python3 -B "$BURST" "$@"; } # directory...
+delegate() { burst --entries "$W/entries" "$@"; } # directory...
 
 has_room() { # N: it answers, and no daemon says that its disk is full
 	local said

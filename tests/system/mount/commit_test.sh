@@ -107,7 +107,7 @@ ok "what was not sent is sent when the mount ends" $?
 mount_node 2 commit=30,session=10s
 
 # --- a crash of one mount; another one stands still for too long
-make_leader 3 && burst "$W/m2/stopped" && exec {dir}<"$W/m2/stopped" &&
+make_leader 3 && delegate "$W/m2/stopped" && exec {dir}<"$W/m2/stopped" &&
 	cut 2 1 && cut 2 3 && touch "/dev/fd/$dir/"f{0..4}
 ok "a mount is cut off with unsent changes" $?
 kill -STOP "${mount_pid[2]}"

@@ -42,17 +42,18 @@ use() { # mount-point directory command
 }
 
 M=$P/far
-there mount -t raftfs -o fast,commit=300,session=6s,nosuspend,subdir=/sub "$W/far.conf" "$M" &&
+# A shorter session would shorten the delegation's lease (H8).
+there mount -t raftfs -o fast,commit=300,session=12s,nosuspend,subdir=/sub "$W/far.conf" "$M" &&
 	there "$B/raftfs-mount" "$node" "$P/near" || exit
 use "$M" first "mount -o remount $M" /sub
 use "$P/near" default "$B/raftfs-mount -o remount $P/near" ""
 
 # --- changes that never reached the cluster
-there "$B/raftfs-mount" "$W/far.conf" "$P/heir" && has_session "$P/heir" && halt "$P/heir" || exit
-mkdir "$M/desk" && mount --bind "$M/desk" "$P/bound" && burst "$M/desk" && mkdir "$M/desk/"{gone,moved,old} &&
+there "$B/raftfs-mount" "$W/far.conf" "$P/heir" && has_session "$P/heir" && halt "$P/heir" && record_log 1 || exit
+mkdir "$M/desk" && mount --bind "$M/desk" "$P/bound" && delegate "$M/desk" && mkdir "$M/desk/"{gone,moved,old} &&
 	echo short >"$M/desk/file" && echo inside >"$M/desk/moved/file" && sync "$M" || exit
 exec 5<"$M/desk/gone" 6<"$M/desk/old"
-# The hold lasts only 2 s without the cluster, so the program for the changes starts before the cut.
+# The lease may end 5 s after the cut, so the program for the changes starts before the cut.
 coproc changer {
 	cd "$M/desk" && python3 -uc 'import os
 print(); input()
@@ -93,7 +94,7 @@ exec 5<&- 6<&- 7<&-
 # --- later processes
 exec 8<"$M/desk/file"
 old_fails() { ! LC_ALL=C cat <&8 2>"$W/said" && says Input/output; }
-echo "$W/far.conf $M raftfs fast,commit=300,session=6s,nosuspend,subdir=/sub,noexec,nofail,_netdev 0 0" >"$W/fstab"
+echo "$W/far.conf $M raftfs fast,commit=300,session=12s,nosuspend,subdir=/sub,noexec,nofail,_netdev 0 0" >"$W/fstab"
 halt "$M" && kill -KILL "$(pid_of "$M")" && is_stopped "$M" && there "$P/bin/raftfs-mount" --upgrade "$M" &&
 	is_stopped "$M"
 ok "neither a crash nor an upgrade revives a mount" $?
@@ -109,7 +110,7 @@ ok "a remount leaves a mount alone that serves" $?
 exec 4<&-
 exec 8<&-
 # systemctl reload runs this command.
-halt "$M" && there mount "$W/far.conf" "$M" -o remount,fast,commit=300,session=6s,nosuspend,subdir=/sub,noexec -t raftfs 2>/dev/null &&
+halt "$M" && there mount "$W/far.conf" "$M" -o remount,fast,commit=300,session=12s,nosuspend,subdir=/sub,noexec -t raftfs 2>/dev/null &&
 	has_session "$M"
 ok "a mount unit's reload revives it" $?
 umount "$P/bound" && there umount "$M"

@@ -13,6 +13,7 @@ node_conf 1 >"$W/n1/raftfs.conf"
 node_conf 1 | sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' >"$W/far.conf"
 start 1
 wait_until 60 serving
+record_log 1
 m=$W/m node=$W/node work=$PWD/tests/system/mount/unsent.py
 mkdir "$m" "$W/small" "$W/outside" && mounts+=("$m") && mount_tree "$W/n1/run/files.sock" "$node" commit=0 || exit
 
@@ -37,7 +38,7 @@ restore() { sh "$saved/restore.sh" "$1"; }
 attach fast,nosuspend,commit=300
 python3 -B "$work" tree "$W/local" "$W/outside" && cp -a "$W/local" "$W/model" && mkdir -p "$m/top/d" && cd "$m/top/d" &&
 	head -c 300000 /dev/urandom >old && cp old "$W/old" && echo 1 >gone && echo 2 >moved && echo 3 >mode &&
-	chown 7:8 old && chmod 640 old && burst . && chmod 644 mode && chmod 640 old && sync . || exit
+	chown 7:8 old && chmod 640 old && delegate . && chmod 644 mode && chmod 640 old && sync . || exit
 overwrite() { echo middle | dd of="$1" bs=1 seek=1000 conv=notrunc status=none; }
 cut 2 1
 mv "$W/local" tree && rm gone && mv moved 'new name' && chmod 600 mode && echo x >temp && rm temp && echo y >temp && mv temp final &&
@@ -109,7 +110,7 @@ ok "a second run patches no other file of that name, and appends nothing twice" 
 first=$saved
 mkdir "$m/r" "$W/r" "$m/s" && python3 -B "$work" old "$m/r" && python3 -B "$work" old "$W/r" && mkdir -m 700 "$m/s/"{moved,emptied,reused} &&
 	chown 7:8 "$m/s/"{moved,emptied} && setfacl -m u:9:rx "$m/s/emptied" && chmod 755 "$m/s/reused" &&
-	setfacl -m u:9:- "$m/s/reused" && sync "$m/r" && burst "$m" "$m/s" "$m/s/"{moved,emptied,reused} "$m/r" || exit
+	setfacl -m u:9:- "$m/s/reused" && sync "$m/r" && delegate "$m" "$m/s" "$m/s/"{moved,emptied,reused} "$m/r" || exit
 # A first change brings each file into the delegation, so later ones need no node.
 chmod 640 "$m/r/"* && sync "$m/r" && cut 2 1 || exit
 python3 -B "$work" shuffle "$m/r" "$W/r" "${SEED:-1}" >"$W/changes" && mkdir -m 777 "$m/s/open" && mkdir -m 2700 "$m/s/private" &&
@@ -142,7 +143,7 @@ inherit() {
 rights() { (cd "$1" && find . ! -type l ! -name '.?*' | sort | xargs getfacl -n); }
 same_rights() { diff <(rights "$W/team") <(rights "$1"); }
 team "$W/team" && inherit "$W/team" && mkdir "$m/c" && cd "$m/c" && team team &&
-	seq 10 | tee saved copied log mode calm{,-saved} >/dev/null && sync . && burst . team && chmod 644 saved copied log mode calm* && sync . &&
+	seq 10 | tee saved copied log mode calm{,-saved} >/dev/null && sync . && delegate . team && chmod 644 saved copied log mode calm* && sync . &&
 	cut 2 1 || exit
 inherit team && for file in saved calm-saved; do echo mine >new && mv new "$file"; done && chmod 600 mode &&
 	echo mine | tee -a copied log calm >/dev/null && cd "$OLDPWD" && rfs 1 sessions end --force "$(session)" >/dev/null &&
@@ -160,7 +161,7 @@ program -u "$m"
 # --- a full local disk
 mount -t tmpfs -o size=1M,mode=700 small "$W/small" && head -c 900K /dev/zero >"$W/small/ballast" || exit
 RAFTFS_UNSENT_DIR=$W/small attach fast,nosuspend,commit=300
-head -c 200000 /dev/urandom >"$W/data" && mkdir "$m/f" && cd "$m/f" && burst . && cut 2 1 && cp "$W/data" big && echo small >small
+head -c 200000 /dev/urandom >"$W/data" && mkdir "$m/f" && cd "$m/f" && delegate . && cut 2 1 && cp "$W/data" big && echo small >small
 cd "$OLDPWD" && fence && wait_until 30 grep -q 'has stopped.*NOT all saved.*local disk is full' "$W/log" &&
 	wait_until 10 status_says 1 'local disk is full'
 ok "the log and the status say that the local disk is full" $?
@@ -185,7 +186,7 @@ wait_until 30 eval "! mount_pid"
 
 # --- without a node, the default ACL of an older directory is not known
 attach fast,nosuspend,commit=300,timeout=2s
-cd "$m/c/team" && burst . && cut 2 1 && echo s >blind && cd "$OLDPWD" && ! program -u "$m" 2>/dev/null && find_saved && fence &&
+cd "$m/c/team" && delegate . && cut 2 1 && echo s >blind && cd "$OLDPWD" && ! program -u "$m" 2>/dev/null && find_saved && fence &&
 	! restore "$node" 2>"$W/said" && grep -q 'blind is private' "$W/said" &&
 	[ "$(stat -c %a "$node/c/team/blind")" = 600 ]
 ok "a file with an unknown ACL stays private, and the script names it" $?

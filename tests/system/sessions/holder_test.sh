@@ -23,7 +23,7 @@ take() { # [mount]
 	local before
 	before=$(holds)
 	D=d$((++taken))
-	mkdir "$W/m2/$D" && burst "$W/${1:-m1}/$D" && touch "$W/${1:-m1}/$D/w1" &&
+	mkdir "$W/m2/$D" && delegate "$W/${1:-m1}/$D" && touch "$W/${1:-m1}/$D/w1" &&
 		[ "$(holds)" -gt "$before" ]
 }
 is_eio() { ! "$@" 2>"$W/error" && grep -q 'Input/output error' "$W/error"; }

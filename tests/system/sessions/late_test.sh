@@ -26,7 +26,7 @@ take() {
 	local before
 	before=$(batches)
 	here=$m/d$((++taken)) there=$W/node/d$taken
-	mkdir "$there" && burst "$here" && touch "$here/"{1..3} && sync "$here" && [ "$(batches)" -gt "$before" ]
+	mkdir "$there" && delegate "$here" && touch "$here/"{1..3} && sync "$here" && [ "$(batches)" -gt "$before" ]
 }
 # The path to that directory needs the cluster.
 change_cut_off() {

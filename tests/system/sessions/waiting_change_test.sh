@@ -13,14 +13,15 @@ client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none }" node_conf 1 >
 sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' "$W/n1/raftfs.conf" >"$conf"
 start 1
 has_risen() { [[ $(rfs 1 status) == *'cluster version 32'* ]]; }
-wait_until 60 serving && wait_until 30 has_risen && mount_tree "$(sockets_from 1)" "$W/near" commit=0,hard &&
+wait_until 60 serving && wait_until 30 has_risen && record_log 1 &&
+	mount_tree "$(sockets_from 1)" "$W/near" commit=0,hard &&
 	in_node 2 "$MOUNT" -o commit=300,hard "$conf" "$W/far" && rfs 1 mkdir /own &&
 	in_node 2 "$MOUNT" -o commit=300,exclusive,subdir=/own "$conf" "$W/owner" || exit 1
 
 # A colleague adds a file to a directory in which the far mount has an unsent one.
 collide() { # directory
 	rm -f "$W/passed"
-	mkdir "$W/near/$1" && echo old >"$W/near/$1/old" && burst "$W/far/$1" &&
+	mkdir "$W/near/$1" && echo old >"$W/near/$1/old" && delegate "$W/far/$1" &&
 		(cd "$W/far/$1" && cut 2 1 && echo mine >mine) || return
 	{ echo theirs >"$W/near/$1/theirs" && touch "$W/passed"; } &
 	wait_until 60 shows_waiter "$1"
@@ -33,7 +34,7 @@ has_passed() { [ -e "$W/passed" ]; }
 holder() { awk '/unsent changes/ { print $1 }' "$W/locks"; }
 names_holder() { "$@" 2>"$W/said" >/dev/null && grep -q "may lack unsent changes of .*far[^,]* (session $(holder))" "$W/said"; }
 
-burst "$W/owner" && collide one && [ "$(rfs 1 ls /one)" = old ] && ! has_passed
+delegate "$W/owner" && collide one && [ "$(rfs 1 ls /one)" = old ] && ! has_passed
 ok "a reader goes on, and raftfs locks shows for whom a change waits" $?
 rfs 1 locks --json /one 2>/dev/null | tr -d ' \n' | grep -q '"kind":"changes","exclusive":true,"waits":true'
 ok "so does its JSON" $?
