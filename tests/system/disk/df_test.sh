@@ -37,16 +37,18 @@ ok "the second largest disk counts, also for a writer on the smallest" $?
 empty 80 && fallocate -l 70M "$W/m1/fill" && ! fallocate -l 140M "$W/m3/fill2" 2>/dev/null
 ok "fallocate goes by the same figure" $?
 
-writes_mib() { dd if=/dev/zero of="$(mktemp "$W/m3/fillXXXX")" bs=1M count="$1" conv=fsync status=none; } # MiB
+writes_mib() { dd if=/dev/zero of="$(mktemp "$W/$1/fillXXXX")" bs=1M count="$2" conv=fsync status=none; } # mount MiB
+# The time limit of the waiting writer must not run out while this script looks at it and starts the node.
+mount_tree "$W/n3/run/files.sock" "$W/patient" hard || exit 1
 umount "$W/m2" && rmdir "$W/m2" && stop 2 && wait_until 30 serving && wait_until 30 has_settled '' &&
-	((shown_mib < 60)) && writes_mib $((shown_mib - 2))
+	((shown_mib < 60)) && writes_mib m3 $((shown_mib - 2))
 ok "while that node is away, the smallest counts" $?
-writes_mib 24 &
+writes_mib patient 24 &
 writer=$!
 wait_until 20 is_at_end '' && wait_until 20 status_says 1 'writers may wait for a node that is away' && ! process_ended $writer
 ok "beyond that, a writer waits for the node, and status says so" $?
 start 2
-wait $writer && empty 80 && wait_until 60 all_say ^healthy
+wait_until 30 process_ended $writer && wait $writer && umount "$W/patient" && empty 80 && wait_until 60 all_say ^healthy
 ok "it then goes on, and the space comes back" $?
 
 names() { rfs 1 df | grep "^n3: $1 is the fuller disk" && wait_until 20 status_says 1 "n3: .* of the disk of $1 is used"; }
