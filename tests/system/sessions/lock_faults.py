@@ -78,9 +78,16 @@ def state_of(fd):
     return os.pread(fd, 2 * len(NEW), 0), seen.st_ctime_ns
 
 
-def lock_many(_, directory):
+def lock_another(_, path):
+    flock(os.open(path, os.O_RDWR | os.O_CREAT), EX)
+
+
+def lock_many(directory):
+    """One call for each file, because a call has a time limit."""
+    program = Program("/dev/null")
     for number in range(FILES):
-        flock(os.open(f"{directory}/{number}", os.O_RDWR | os.O_CREAT), EX)
+        result = program(lock_another, f"{directory}/{number}")
+        assert result == 0, f"file {number}: {result}"
 
 
 def holder(path):
@@ -109,7 +116,7 @@ def check_fence(old, there):
 
 def silent(here, there, pids):
     assert Program(f"{there}/source")(write_and_sync, b"late") == 0
-    assert Program("/dev/null")(lock_many, there) == 0
+    lock_many(there)
     last = Program(f"{here}/{FILES - 1}")
     last.begin(flock, EX)
     names = ("changed", "under way", "mapped", "unlocked")
