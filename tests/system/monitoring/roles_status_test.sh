@@ -10,10 +10,11 @@ has_series() { get "$1" metrics | grep -x "raftfs_$2"; }                        
 page_has() { get 1 page.json | jq -e "$1"; }
 df_says() { rfs "$1" df | grep "$2"; } # N pattern
 is_whole() { status_says 1 '^healthy.* free on n[12]; witness n3: ' && ! grep 'one copy' "$W/status.1"; }
-put() { head -c 8M /dev/urandom | rfs 1 put - "$1" 2>"$W/refused"; }
+put() { head -c "$2" /dev/urandom | rfs 1 put - "$1" 2>"$W/refused"; } # path size
+# Each file is one chunk. The first chunks of a larger refused file would be freed, and give the witness room again.
 fill() {
 	local i
-	for i in {1..16}; do put "/fill$i" || return 0; done
+	for i in {1..128}; do put "/fill$i" 1M || return 0; done
 	return 1
 }
 
@@ -23,7 +24,7 @@ sed -i 's/^node "n3" {/& role = "witness"/' "$W"/n[123]/raftfs.conf
 mounts=("$W/n3/data")
 mount -t tmpfs -o size=64m none "$W/n3/data" || exit
 start 1 2 3
-wait_until 30 serving && put /old && wait_until 30 is_whole &&
+wait_until 30 serving && put /old 8M && wait_until 30 is_whole &&
 	status_of 3 | jq -e '.available_bytes > 64 * 1048576 and .witness_available_bytes < 64 * 1048576' >/dev/null &&
 	wait_until 30 status_says 1 '^roles: n1 data, n2 data, n3 witness$' nodes
 ok "status shows the roles, and the room of the witness apart from the capacity" $?
