@@ -28,6 +28,8 @@ def burst_in(directory, entries):
 
 
 def burst(*directories, entries=None):
+    if entries:
+        entries.seek(0, os.SEEK_END)
     for directory in directories:
         burst_in(directory, entries)
     fd = os.open(directories[-1], os.O_RDONLY)
@@ -40,7 +42,6 @@ def burst(*directories, entries=None):
 if __name__ == '__main__':
     if sys.argv[1] == '--entries':
         with open(sys.argv[2], 'rb', buffering=0) as log:
-            log.seek(0, os.SEEK_END)
             burst(*sys.argv[3:], entries=log)
     else:
         burst(*sys.argv[1:])

@@ -60,7 +60,8 @@ class Scene:
         return fd
 
     def delegate(self) -> None:
-        burst('.')
+        with open(Path(sys.argv[1], 'entries'), 'rb', buffering=0) as entries:
+            burst('.', entries=entries)
         for number in range(4):
             os.mkdir(f'synced{number}')
         os.fsync(os.open('.', os.O_RDONLY))
@@ -386,8 +387,11 @@ def perform(name: str, barrier: threading.Barrier) -> None:
     with contextlib.suppress(threading.BrokenBarrierError):
         advance(next, steps, None)
         barrier.wait()
-        advance(scene.delegate)
-        barrier.wait()
+        # The other mounts commit each change of their burst. A delegation would grow old while it waits for them.
+        for is_fast in False, True:
+            if is_fast == SCENES[name][1].startswith('fast'):
+                advance(scene.delegate)
+            barrier.wait()
         advance(next, steps, None)
         for step in STEPS:
             barrier.wait()
@@ -408,8 +412,8 @@ def direct() -> None:
     for name in SCENES:
         context.Process(target=perform, args=(name, barrier)).start()
     try:
-        barrier.wait()
-        barrier.wait()
+        for _ in range(3):
+            barrier.wait()
         for step in STEPS:
             barrier.wait()
             Path(sys.argv[1], f'wants.{step}').touch()

@@ -13,6 +13,7 @@ world 2 1
 far_admit
 start 1
 wait_until 60 serving
+record_log 1
 node=$W/n1/run/files.sock
 mounts+=("$W/other")
 mkdir "$W/other" "$W/m" && "$B/raftfs-mount" "$node" "$W/other" || exit
