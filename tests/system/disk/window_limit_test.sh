@@ -68,7 +68,8 @@ rfs 1 snapshot window default >/dev/null || exit 1
 rfs 1 snapshot forget --yes >/dev/null && wait_until 10 is_empty && write old 30 && sleep 2 && full_mib=$(free_mib) &&
 	rm "$W/m/old" && wait_until 10 holds 30 && has_free $((full_mib + 28))
 ok "df counts a deleted file as free, although the window keeps it" $?
-fallocate -l "$(($(free_mib) - LESS_MIB))M" "$W/m/sparse" && ! fallocate -l 290M "$W/m/sparse" 2>/dev/null && holds 30
+fallocate -l "$(($(free_mib) - LESS_MIB))M" "$W/m/sparse" &&
+	! fallocate -l "$(($(free_mib) + LESS_MIB))M" "$W/m/sparse" 2>/dev/null && holds 30
 ok "so does fallocate, and one that is too large costs the window nothing" $?
 
 # 50 MiB that a snapshot keeps are neither free nor a reason to thin the window.

@@ -15,7 +15,7 @@ head -c 1000000 /dev/urandom | split -b 1000 -a 3 - "$W/tiny/"
 status_is() { { rfs 1 status --json || :; } | jq -e "$1" >/dev/null; } # filter
 is_healthy() { status_is '.state == "healthy" and .failure_pause_ns < 5e9'; }
 has_counted() { rfs 2 metrics | grep -q "^raftfs_storage_$1_total.* [1-9]"; }
-wait_until 60 serving && make_leader 1 && thin 3 10mbit || exit 1
+wait_until 60 serving && make_leader 1 && thin 3 5mbit || exit 1
 
 rfs 2 put -r "$W/src" /src >/dev/null && wait_until 30 is_healthy && has_counted writes_diverted &&
 	(($(carried_bytes 3) < 40000000))
