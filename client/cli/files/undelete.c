@@ -9,6 +9,7 @@
 #include "client/cli/files/undelete_choice.h"
 #include "client/cli/files/undelete_loss.h"
 #include "client/cli/files/undelete_reach.h"
+#include "client/lib/snapshot.h"
 #include "client/lib/when.h"
 #include "common/os/clock.h"
 #include "common/output/show.h"
@@ -178,6 +179,20 @@ static int fail_to_choose(const char *path, enum rfs_err err)
 		       : cli_fail(path, err);
 }
 
+/* The window may give up all trees before the oldest chosen name. */
+static void narrow_pin(const struct undelete_tree *tree)
+{
+	const struct version *oldest = NULL;
+
+	for (const struct undelete_name *name = tree->root; name != NULL;
+	     name = name->next)
+		if (name->is_chosen && name->then.attr.ino != 0 &&
+		    (oldest == NULL || name->then.stamp_ns < oldest->stamp_ns))
+			oldest = &name->then;
+	if (oldest != NULL && !tree->cli->is_dry)
+		snapshot_window_pin(tree->cli->fs, oldest->attr.ino, true);
+}
+
 static int bring_back(struct undelete_tree *tree, const char *path,
 		      int64_t since_ns)
 {
@@ -196,6 +211,8 @@ static int bring_back(struct undelete_tree *tree, const char *path,
 
 	if (err == RFS_ERR_OK)
 		err = undelete_loss_of_choice(tree, &choice, &loss);
+	if (err == RFS_ERR_OK)
+		narrow_pin(tree);
 	if (err != RFS_ERR_OK)
 		status = fail_to_choose(path, err);
 	else if (choice.chosen_count == 0 && choice.others_count > 0 &&
@@ -236,6 +253,8 @@ static int undelete(struct cli *cli, const char *given, int64_t since_ns)
 
 	if (status != CLI_OK)
 		return status;
+	if (!cli->is_dry)
+		snapshot_window_pin(cli->fs, 0, true);
 	status = undelete_tree_read(&tree, cli, path);
 	if (status == CLI_OK) {
 		undelete_reach_find_foreign(&tree);

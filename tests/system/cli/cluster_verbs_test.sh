@@ -16,6 +16,12 @@ orphan_daemons() { # node
 
 cluster up --nodes 1 --base-port $((30000 + $$ % 60 * 30)) &&
 	echo text | "$B/raftfs" -d "$W/c" put - /file || exit 1
+window_is() { "$B/raftfs" -d "$1" snapshot window | grep -q "^$2"; } # directory pattern
+window_is "$W/c" 'window of 7d' && "$B/raftfs" -d "$W/c" snapshot window off >/dev/null && cluster up && window_is "$W/c" no
+ok "up turns the default window on, but only in a new cluster" $?
+"$B/raftfs" cluster up --no-window --nodes 1 --dir "$W/bare" --base-port $((32000 + $$ % 60 * 10)) >/dev/null && window_is "$W/bare" no
+ok "and not with --no-window" $?
+"$B/raftfs" cluster down --dir "$W/bare" >/dev/null
 pids=$(processes n1)
 cluster pause n1 && [[ $(states "$pids") =~ ^T+$ ]] && ! reads n1 500ms
 ok "a paused node does not answer" $?
