@@ -16,6 +16,11 @@
 
 #include "proto/files.pb-c.h"
 
+/* A bit in FileRequest.op. Root on a node sets it to act with the rights of the
+ * user in the fields caller_*. A node that does not know the bit refuses the
+ * op, whereas it would ignore a new field and act as root. */
+#define FILE_OP_AS_CALLER 0x10000u
+
 enum file_op_class {
 	FILE_OP_UNKNOWN = 0, /* no such op */
 	FILE_OP_READ,	     /* The node answers the op from its own state. */

@@ -260,7 +260,7 @@ enum rfs_err quotas_list(struct request *request, struct kv *kv)
 	static struct listing listing; /* sent before the next one */
 	const DistributedFs__FileRequest *asked = request->message;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	uint32_t uid = request->client->who.uid;
+	uint32_t uid = request->who.uid;
 	enum rfs_err err;
 
 	listing.count = listing.dir_count = 0;

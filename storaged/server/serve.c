@@ -236,6 +236,20 @@ void serve_admitted(struct request *request)
 		start(request);
 }
 
+/* For other clients than root, the op stays an unknown one. */
+static void act_as_caller(struct request *request)
+{
+	static const struct export_users unsquashed = {.squashes_root = false};
+	DistributedFs__FileRequest *asked = request->message;
+
+	if (!(asked->op & FILE_OP_AS_CALLER) || request->client->who.uid != 0)
+		return;
+	asked->op &= ~FILE_OP_AS_CALLER;
+	request->who = export_user(&unsquashed, asked->caller_uid,
+				   asked->caller_gid, asked->caller_groups.data,
+				   asked->caller_groups.len);
+}
+
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 {
 	struct client *client = ctx;
@@ -257,6 +271,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	request->who = client->who;
 	request->reader = access_reader(&client->who, message);
 	request->message = message;
+	act_as_caller(request);
 	request->bytes = frame->body_bytes;
 	meter_begin(&request->metered, client->meter, message, now_ns);
 	note_wishes(client, message);
