@@ -38,7 +38,7 @@ void wire_encode(const DistributedFs__FileRequest *request,
 	bare.release = RAFTFS_VERSION;
 	bare.data.data = NULL;
 	bare.data.len = 0;
-	CHECK(bare.name.len <= 255);
+	CHECK(bare.name.len <= wire_name_bytes_max(bare.op));
 	CHECK(bare.target_name.len <= 255);
 
 	size_t bytes = distributed_fs__file_request__get_packed_size(&bare);

@@ -8,7 +8,7 @@
 #include <sys/uio.h>
 
 #include "common/err.h"
-#include "proto/files.pb-c.h"
+#include "proto/file_op.h"
 #include "proto/frame.h"
 
 /* Limits for the head of a request, which is all but its file data: names,
@@ -17,10 +17,19 @@
 #define WIRE_GROUPS_MAX	    1024u
 #define WIRE_HEAD_BYTES_MAX (1392u + WIRE_NOTE_MAX_BYTES + 4u * WIRE_GROUPS_MAX)
 
+/* The name of OP_VERSIONS is a path. It takes the room of the note, which that
+ * op does not have. */
+static inline size_t wire_name_bytes_max(DistributedFs__FileOp op)
+{
+	return (op & ~FILE_OP_AS_CALLER) == DISTRIBUTED_FS__FILE_OP__OP_VERSIONS
+		       ? WIRE_NOTE_MAX_BYTES
+		       : 255;
+}
+
 /* Encodes the request, except for its file data, into `head`, and adds this
  * program's release. parts[0] then describes the head, and parts[1] the
  * request's data, which is borrowed and may be empty. Names must not be longer
- * than 255 bytes. */
+ * than wire_name_bytes_max(), and target_name than 255 bytes. */
 void wire_encode(const DistributedFs__FileRequest *request,
 		 uint8_t head[WIRE_HEAD_BYTES_MAX], struct iovec parts[2]);
 
