@@ -30,6 +30,7 @@ struct cli {
 	bool has_timeout;  /* -t was given */
 	struct raftfs *fs; /* the connection; set by cli_open() */
 	struct raftfs_who who;
+	struct host_paths *host_paths; /* private to files/host_paths.c */
 };
 
 /* The function of one command. argv[0] is the command's name, and its own

@@ -10,6 +10,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/commands.h"
+#include "client/cli/files/host_paths.h"
 #include "client/cli/overview.h"
 #include "common/output/hint.h"
 #include "client/cli/status/status.h"
@@ -182,6 +183,7 @@ int main(int argc, char **argv)
 	for (; argc > 1 && take_early_option(&cli, argv[1]); argc--, argv++)
 		argv[1] = argv[0];
 	status = run_command(&cli, command, argc, argv);
+	host_paths_end(&cli, status);
 	raftfs_close(cli.fs);
 	if (cli_has_timed_out())
 		status = status_if_no_quorum(&cli, status);

@@ -22,6 +22,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "proto/file_op.h"
 #include "proto/refusals.h"
 
 /* How often the pumping thread looks whether an upload makes progress. */
@@ -104,13 +105,20 @@ enum rfs_err channel_run(struct channel *channel, struct call *call)
  * probe that uses up the call's seq (core/inflight.h). */
 static void encode(struct channel *channel, struct call *call)
 {
-	DistributedFs__FileRequest probe, *request = &call->request;
+	DistributedFs__FileRequest copy, *request = &call->request;
+	/* A remote client's requests always have the rights of their caller. */
+	const bool drops_root = channel->serves_callers &&
+				channel->endpoints.tls == NULL &&
+				request->caller_uid != 0;
 
-	if (call->is_withdrawn) {
-		probe = call->request;
-		inflight_make_probe(&probe);
-		request = &probe;
+	if (call->is_withdrawn || drops_root) {
+		copy = call->request;
+		request = &copy;
 	}
+	if (call->is_withdrawn)
+		inflight_make_probe(request);
+	if (drops_root)
+		request->op |= FILE_OP_AS_CALLER;
 	request->buffers = channel->on_node_stops != NULL && !channel->flushed;
 	request->reports_load = channel->reports_load;
 	belonging_name(&channel->belonging.mark, request);

@@ -89,6 +89,10 @@ struct channel {
 	_Atomic bool node_stops;
 	bool flushed; /* channel_flushed() was called after node_stops */
 
+	/* The client makes the requests of other users (open_for_callers()).
+	 * Set before any call. */
+	bool serves_callers;
+
 	/* Decides whether a call without a time limit should end. The waiting
 	 * thread calls it periodically, without the lock. If it returns true,
 	 * the call ends as at a deadline. May be NULL. */

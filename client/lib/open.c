@@ -6,11 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "client/lib/broker_call.h"
 #include "client/lib/guest.h"
 #include "client/lib/session.h"
+#include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/tls.h"
 
@@ -77,13 +80,135 @@ enum rfs_err open_with_failover(const char *where, struct raftfs **fs)
 	return open_where(where, true, fs);
 }
 
+enum rfs_err open_for_callers(struct raftfs *mount_fs, const char *where,
+			      struct raftfs **fs)
+{
+	struct channel *first = &mount_fs->shared->channel;
+
+	pthread_mutex_lock(&first->lock);
+	struct endpoints endpoints = first->endpoints;
+
+	pthread_mutex_unlock(&first->lock);
+	if (endpoints.guest != NULL) {
+		endpoints.guest = NULL;
+		endpoints_add_guest(where, &endpoints);
+	}
+	const enum rfs_err err = open_at(&endpoints, fs);
+
+	if (err != RFS_ERR_OK) {
+		guest_free(endpoints.guest);
+		return err;
+	}
+	channel_set_mark(&(*fs)->shared->channel, channel_mark(first));
+	(*fs)->shared->channel.serves_callers = true;
+	(*fs)->shared->is_auxiliary = true;
+	return RFS_ERR_OK;
+}
+
+/* The path of the mount's own export goes to `path`. */
+static enum rfs_err ask_for_export(struct raftfs *fs,
+				   char path[CONFIG_PATH_MAX])
+{
+	DistributedFs__FileWelcome *welcome = NULL;
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	enum rfs_err err = session_run(fs, &call);
+
+	if (err == RFS_ERR_OK && call.reply->attr != NULL)
+		welcome = distributed_fs__file_welcome__unpack(
+			NULL, call.reply->data.len, call.reply->data.data);
+	if (welcome != NULL) {
+		snprintf(path, CONFIG_PATH_MAX, "%s", welcome->path);
+		fs->shared->channel.export = (struct dial_export){
+			.allow.writes = welcome->writes,
+			.trusts_root = welcome->trusts_root,
+			.squashes_all = welcome->squashes_all,
+			.anon_uid = welcome->anon_uid,
+			.anon_gid = welcome->anon_gid,
+		};
+		fs->asker = (struct asker){.is_other = true,
+					   .uid = call.reply->attr->uid,
+					   .gid = call.reply->attr->gid};
+	} else if (err == RFS_ERR_OK) {
+		err = RFS_ERR_CORRUPT;
+	}
+	distributed_fs__file_welcome__free_unpacked(welcome, NULL);
+	call_fini(&call);
+	return err;
+}
+
+static enum rfs_err enter_top(struct raftfs *fs, const char *dir)
+{
+	struct conversation *shared = fs->shared;
+	char *path = shared->channel.export.allow.path;
+	char above[CONFIG_PATH_MAX];
+	struct raftfs_attr top;
+	enum rfs_err err = ask_for_export(fs, above);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	const size_t bytes = strcmp(above, "/") == 0 ? 0 : strlen(above);
+
+	if (strncmp(dir, above, bytes) != 0)
+		return RFS_ERR_NOENT;
+	broker_call_set_top(shared->broker, dir + bytes);
+	err = raftfs_getattr(fs, 0, &top);
+	/* The path was plain, so a node has not known FILE_OP_AS_CALLER. */
+	if (err == RFS_ERR_INVALID)
+		session_set_reason("its node is of an earlier release");
+	if (err != RFS_ERR_OK)
+		return err;
+	snprintf(path, CONFIG_PATH_MAX, "%s", dir[0] != '\0' ? dir : "/");
+	shared->root = shared->top = top.ino;
+	tickets_pin(&shared->tickets, top.ino,
+		    tickets_get(&shared->tickets, top.ino));
+	return S_ISDIR(top.mode) ? RFS_ERR_OK : RFS_ERR_NOTDIR;
+}
+
+enum rfs_err open_through_mount(const char *point, int fd, const char *dir,
+				bool changes, int64_t limit_ns,
+				struct raftfs **out)
+{
+	const struct endpoints none = {.count = 1};
+	struct broker_link *link;
+	struct raftfs *fs;
+	enum rfs_err err = broker_call_open(
+		point, fd, changes, units_add_sat(clock_raw_ns(), limit_ns),
+		&link);
+
+	session_set_reason("");
+	if (err == RFS_ERR_NOTSUP)
+		session_set_reason("its process is of an earlier release; root "
+				   "can run \"raftfs-mount --upgrade\" for it");
+	if (err == RFS_ERR_BUSY)
+		session_set_reason("it serves too many commands; try again");
+	if (err != RFS_ERR_OK)
+		return err;
+	err = open_at(&none, &fs);
+	if (err != RFS_ERR_OK) {
+		broker_call_close(link);
+		return err;
+	}
+	fs->shared->broker = link;
+	raftfs_set_timeout(fs, limit_ns);
+	err = enter_top(fs, dir);
+	if (err == RFS_ERR_OK)
+		*out = fs;
+	else
+		raftfs_close(fs);
+	return err;
+}
+
 void raftfs_close(struct raftfs *fs)
 {
 	if (fs == NULL)
 		return;
 	session_close(fs);
 	channel_fini(&fs->shared->channel);
-	tls_free(fs->shared->channel.endpoints.tls);
+	broker_call_close(fs->shared->broker);
+	if (!fs->shared->channel.serves_callers)
+		tls_free(fs->shared->channel.endpoints.tls);
 	guest_free(fs->shared->channel.endpoints.guest);
 	free(fs->shared->keep);
 	close(fs->shared->stop_fd);

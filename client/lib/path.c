@@ -25,7 +25,8 @@ struct walk {
 
 void raftfs_set_root(struct raftfs *fs, uint64_t ino)
 {
-	fs->shared->root = ino;
+	fs->shared->root =
+		ino == 0 || ino == RAFTFS_ROOT_INO ? fs->shared->top : ino;
 }
 
 static enum rfs_err put_rest(struct walk *walk, const char *first,

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "client/lib/broker_call.h"
 #include "client/lib/control.h"
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
@@ -116,7 +117,8 @@ uint64_t session_in_use(struct raftfs *fs)
 bool session_export(struct raftfs *fs, struct dial_export *export)
 {
 	pthread_mutex_lock(&fs->shared->channel.lock);
-	const bool is_known = fs->shared->channel.inflight.connected;
+	const bool is_known = fs->shared->channel.inflight.connected ||
+			      fs->shared->broker != NULL;
 
 	*export = fs->shared->channel.export;
 	pthread_mutex_unlock(&fs->shared->channel.lock);
@@ -712,8 +714,21 @@ static int64_t gives_way_ns(const struct holder_wait *wait)
 	       (wait->is_known || wait->is_expected ? 0 : INFLIGHT_RECALL_NS);
 }
 
+/* The mount has the session, and repeats the request if a node fails. */
+static enum rfs_err run_through_mount(struct raftfs *fs, struct call *call)
+{
+	session_limit_call(fs, call);
+	tickets_show(&fs->shared->tickets, &call->request);
+	if (broker_call_run(fs->shared->broker, call) == RFS_ERR_OK)
+		tickets_learn(&fs->shared->tickets, call->reply);
+	tell_ended(fs, call);
+	return call->err;
+}
+
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
+	if (fs->shared->broker != NULL)
+		return run_through_mount(fs, call);
 	if (call->saved == NULL && exchange_changes_tree(call))
 		call->saved = fs->saved;
 	if (call->mutation)
@@ -756,13 +771,15 @@ static void confirm_read(struct raftfs *fs, struct call *call)
 
 enum rfs_err session_end(struct raftfs *fs, struct call *call)
 {
+	if (fs->shared->broker != NULL)
+		return call->err;
 	(void)drive(fs, call, CALL_NEEDS_NOTHING);
 	/* A change has a session, and its opening has checked the node. */
 	if (!call->mutation)
 		(void)!node_release_check(&fs->shared->channel, call);
 	confirm_read(fs, call);
 	tell_ended(fs, call);
-	if (call->err == RFS_ERR_OK)
+	if (call->err == RFS_ERR_OK && !fs->shared->channel.serves_callers)
 		tickets_learn(&fs->shared->tickets, call->reply);
 	if (call->err == RFS_ERR_OK && call->mutation && call->reply->ts_ns)
 		fs->shared->file_offset_ns =

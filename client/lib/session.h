@@ -118,6 +118,10 @@ struct conversation {
 	_Atomic uint64_t view;
 	/* The inode at which paths start; 0 for RAFTFS_ROOT_INO. */
 	_Atomic uint64_t root;
+	/* If not NULL, all calls go through a mount, and the channel has no
+	 * connection. `top` is then the directory that stands for the root. */
+	struct broker_link *broker;
+	uint64_t top;
 	pthread_mutex_t opening; /* one OPEN_SESSION at a time */
 	bool keeper_started;	 /* protected by `opening` */
 	pthread_t keeper;
@@ -190,6 +194,25 @@ static inline struct raftfs session_noting(const struct raftfs *fs,
 RFS_MUST_USE enum rfs_err open_with_failover(const char *where,
 					     struct raftfs **fs);
 
+/* Opens another client with the nodes, key and cluster of a mount's client,
+ * which must outlive it. `where` is the mount's source. A request that names a
+ * caller (asker_name()) has only that user's rights, also on a node. The client
+ * keeps no tickets; each request must bring its own. */
+RFS_MUST_USE enum rfs_err open_for_callers(struct raftfs *mount_fs,
+					   const char *where,
+					   struct raftfs **fs);
+
+/* Opens a client that makes its calls through a mount (broker_call.h). It is
+ * like a remote client whose export is the directory at `point`. That directory
+ * has the plain path `dir` in the cluster, where "" is the root. The client
+ * owns `fd`, an open directory of the mount. fs->asker gets the ids by which
+ * the mount knows this process. limit_ns is the time limit of calls. Returns
+ * NOTSUP if the mount cannot do this; see raftfs_reason(). */
+RFS_MUST_USE enum rfs_err open_through_mount(const char *point, int fd,
+					     const char *dir, bool changes,
+					     int64_t limit_ns,
+					     struct raftfs **fs);
+
 /* Returns true if the client now uses another node than its own. */
 static inline bool session_is_away(const struct raftfs *fs)
 {
@@ -203,7 +226,8 @@ static inline uint64_t session_root(const struct raftfs *fs)
 
 static inline bool session_is_remote(const struct raftfs *fs)
 {
-	return fs->shared->channel.endpoints.tls != NULL;
+	return fs->shared->channel.endpoints.tls != NULL ||
+	       fs->shared->broker != NULL;
 }
 
 /* Returns the path in the cluster of the directory that is exported to this

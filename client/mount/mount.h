@@ -24,6 +24,7 @@
 #include "client/lib/change.h"
 #include "client/lib/session.h"
 #include "client/mount/base/requests.h"
+#include "client/mount/broker/broker.h"
 #include "client/mount/file/atime.h"
 #include "client/mount/cache/cache.h"
 #include "client/mount/file/roll_call.h"
@@ -67,6 +68,7 @@ struct mount {
 	struct stop_reports stop_reports;
 	struct roll_call roll_call;
 	struct atime atime;
+	struct broker broker;
 	/* The thread that commits all unsent changes when the node is about to
 	 * stop (commit.h). */
 	struct worker_thread committer;

@@ -1,6 +1,38 @@
 /* The table of FUSE operations. */
 #include "client/mount/mount.h"
 
+#include <string.h>
+
+/* The only ioctl is that of the broker. A request that an earlier process has
+ * left may have taken effect, so it must not get ENOKEY. */
+static void serve_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int command,
+			void *address, struct fuse_file_info *fi,
+			unsigned int flags, const void *in, size_t in_bytes,
+			size_t out_bytes)
+{
+	const struct request_info *request = mount_request(req);
+	struct broker_packet packet;
+	size_t bytes = 0;
+	int eno = ENOSYS;
+
+	(void)ino;
+	(void)address;
+	(void)fi;
+	(void)flags;
+	if (command == BROKER_IOCTL && in_bytes == sizeof(packet) &&
+	    out_bytes == sizeof(packet)) {
+		memcpy(&packet, in, sizeof(packet));
+		eno = requests_was_unanswered(request->id)
+			      ? EIO
+			      : broker_serve(&mount_of(req)->broker,
+					     &request->caller, &packet, &bytes);
+	}
+	if (eno == 0)
+		fuse_reply_ioctl(req, 0, &packet, bytes);
+	else
+		fuse_reply_err(req, eno);
+}
+
 const struct fuse_lowlevel_ops mount_ops = {
 	.init = mount_init,
 	.destroy = mount_destroy,
@@ -44,4 +76,5 @@ const struct fuse_lowlevel_ops mount_ops = {
 	.getlk = lockops_getlk,
 	.setlk = lockops_setlk,
 	.flock = lockops_flock,
+	.ioctl = serve_ioctl,
 };

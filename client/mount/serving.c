@@ -317,6 +317,7 @@ int serving_run(struct serving *serving)
 	saved_changes_start();
 	stopped_watch(&serving->stopped, mount);
 	exclusive_start(&serving->exclusive);
+	broker_init(&mount->broker, mount->fs, mount->anonymous);
 	start_control(serving);
 	const int status = serve(serving);
 
@@ -325,6 +326,7 @@ int serving_run(struct serving *serving)
 	fuse_compat_end_notifications();
 	unmount(mount->session);
 	finish(serving, status);
+	broker_stop(&mount->broker);
 	stopped_fini(&serving->stopped);
 	load_reports_stop();
 	recall_listener_stop(&mount->recalls);

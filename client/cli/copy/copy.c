@@ -387,9 +387,9 @@ static int run_copy(struct cli *cli, const struct direction *way, int argc,
 	const int first = way->from_cluster ? 0 : argc - 1;
 	const int end = way->to_cluster ? argc : argc - 1;
 
-	status = host_paths_open(cli, argv + first, end - first);
-	if (status == CLI_OK)
-		status = at_open(cli);
+	status = cli->at != NULL
+			 ? at_open(cli, argv + first, end - first)
+			 : host_paths_open(cli, argv + first, end - first);
 	if (status != CLI_OK)
 		return status;
 	copy.from_fs = way->from_cluster ? cli->fs : NULL;
@@ -435,7 +435,7 @@ int command_cat(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc == 0)
 		return cli_usage("cat", "cat: PATH is missing");
-	status = at_open(cli);
+	status = at_open(cli, argv, argc);
 	if (status != CLI_OK)
 		return status;
 	transfer_begin(&copy.transfer, cli, "cat");

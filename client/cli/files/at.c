@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "client/cli/files/host_paths.h"
 #include "common/output/show.h"
 #include "common/units.h"
 
@@ -75,10 +76,12 @@ int at_enter(struct cli *cli, const char *name_or_time)
 	return CLI_OK;
 }
 
-int at_open(struct cli *cli)
+int at_open(struct cli *cli, char **paths, int count)
 {
-	int status = cli_open(cli);
+	if (cli->at == NULL)
+		return cli_open(cli);
+	const int status =
+		host_paths_convert(cli, paths, count, HOST_PATHS_READ);
 
-	return status == CLI_OK && cli->at != NULL ? at_enter(cli, cli->at)
-						   : status;
+	return status == CLI_OK ? at_enter(cli, cli->at) : status;
 }

@@ -10,8 +10,9 @@
  * exit code. */
 RFS_MUST_USE int at_enter(struct cli *cli, const char *name_or_time);
 
-/* Connects to the cluster. If --at was given, it then switches to that earlier
- * tree with at_enter(). Returns the exit code. */
-RFS_MUST_USE int at_open(struct cli *cli);
+/* Connects to the cluster. If --at was given, it converts those of the
+ * command's `paths` that are on a mount (host_paths_convert()), and switches to
+ * the earlier tree with at_enter(). Returns the exit code. */
+RFS_MUST_USE int at_open(struct cli *cli, char **paths, int count);
 
 #endif

@@ -194,7 +194,7 @@ int command_du(struct cli *cli, int argc, char **argv)
 	if (du.summary &&
 	    (du.all || (du.depth_max != SIZE_MAX && du.depth_max != 0)))
 		return cli_usage("du", "du: -s cannot be used with -a or -d");
-	status = at_open(cli);
+	status = at_open(cli, argv, argc);
 	if (status != CLI_OK)
 		return status;
 	if (du.summary)

@@ -267,7 +267,7 @@ int command_ls(struct cli *cli, int argc, char **argv)
 				      longs, ls_option, &ls);
 
 	if (status == CLI_OK)
-		status = at_open(cli);
+		status = at_open(cli, argv, argc);
 	if (status != CLI_OK)
 		return status;
 	ls.titled = argc > 1 || ls.recursive;

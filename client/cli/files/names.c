@@ -53,7 +53,7 @@ int command_stat(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc == 0)
 		return cli_usage("stat", "stat: PATH is missing");
-	status = at_open(cli);
+	status = at_open(cli, argv, argc);
 	if (status != CLI_OK)
 		return status;
 	json_init(&json, stdout);

@@ -313,8 +313,9 @@ static enum rfs_err find_user(struct rollback_guard *guard, struct raftfs *fs)
 	guard->export.trusts_root = true;
 	if (is_remote && !session_export(fs, &guard->export))
 		return RFS_ERR_CLOSED;
-	guard->uid = is_squashed(guard, geteuid()) ? guard->export.anon_uid
-						   : geteuid();
+	const uid_t uid = asker_uid(&fs->asker);
+
+	guard->uid = is_squashed(guard, uid) ? guard->export.anon_uid : uid;
 	guard->is_user =
 		is_remote ? guard->uid != 0 : fs->shared->tickets.known != 0;
 	guard->obeys_quotas = guard->is_user || is_remote;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/cli/files/host_paths.h"
 #include "client/lib/undo_points.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -28,20 +29,24 @@ static char *make_command(const struct cli *cli, const char *point,
 			  const char *path)
 {
 	char *where = cli->where != NULL ? realpath(cli->where, NULL) : NULL;
+	char *operand = host_paths_operand(cli, path);
+	const bool runs_raftfs = point[0] != '\0' || !host_paths_use_mount(cli);
 	char *command;
 	size_t bytes;
 	FILE *out = open_memstream(&command, &bytes);
 
 	CHECK(out != NULL);
-	put_word(out, "", hint_program());
-	if (cli->where != NULL)
+	if (runs_raftfs)
+		put_word(out, "", hint_program());
+	if (runs_raftfs && cli->where != NULL)
 		put_word(out, " -c ", where != NULL ? where : cli->where);
 	if (point[0] != '\0')
 		fprintf(out, " snapshot restore %s", point);
 	else
-		fputs(" rm -r", out);
-	put_word(out, path[0] == '/' ? " " : " /", path);
+		fputs(runs_raftfs ? " rm -r" : "rm -r", out);
+	put_word(out, " ", operand);
 	CHECK(fclose(out) == 0);
+	free(operand);
 	free(where);
 	return command;
 }

@@ -210,7 +210,6 @@ static int restore(struct cli *cli, char **operands,
 	static char root[] = "/";
 	char *path = operands[1] != NULL ? operands[1] : root;
 	struct rollback_order order = {
-		.path = options->to != NULL ? options->to : path,
 		.keeps_new = options->keep,
 		.must_be_new = options->to != NULL,
 		.undo = options->undo,
@@ -227,9 +226,11 @@ static int restore(struct cli *cli, char **operands,
 		order.undo.source = operands[0];
 	/* A person can decide; a script must go on working. */
 	order.undo.is_required |= isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
-	char *const given[] = {operands[1], (char *)options->to};
-	int status = host_paths_open(cli, given, 2);
+	char *given[] = {operands[1], (char *)options->to};
+	int status = host_paths_convert(cli, given, 2, HOST_PATHS_RESTORE);
 
+	path = given[0] != NULL ? given[0] : root;
+	order.path = given[1] != NULL ? given[1] : path;
 	if (status == CLI_OK)
 		status = at_enter(cli, operands[0]);
 	if (status != CLI_OK)
@@ -562,8 +563,10 @@ int command_snapshot(struct cli *cli, int argc, char **argv)
 		return cli_usage("snapshot",
 				 "snapshot %s does not take that option",
 				 verb->name);
-	/* Without a schedule, the timer needs no connection. */
-	status = verb->run == run ? CLI_OK : cli_open(cli);
+	/* Without a schedule, the timer needs no connection. The path of a
+	 * restore may decide how to connect. */
+	status = verb->run == run || verb->run == restore ? CLI_OK
+							  : cli_open(cli);
 	if (status == CLI_OK && options.lists_undo)
 		return rollback_undo_list(cli);
 	return status == CLI_OK ? verb->run(cli, argv, &options) : status;

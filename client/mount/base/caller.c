@@ -302,7 +302,8 @@ bool caller_is_asked_to_end(pid_t thread)
 	       (signals.due & ~signals.caught & ~HARMLESS_SIGNALS) != 0;
 }
 
-bool caller_overrides_modes(pid_t thread)
+/* These count only in the thread's own user namespace. */
+static uint64_t read_capabilities(pid_t thread)
 {
 	struct __user_cap_header_struct header = {
 		.version = _LINUX_CAPABILITY_VERSION_3,
@@ -310,8 +311,27 @@ bool caller_overrides_modes(pid_t thread)
 	};
 	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
 
-	return thread != 0 && syscall(SYS_capget, &header, sets) == 0 &&
-	       (sets[0].effective & CAP_TO_MASK(CAP_DAC_OVERRIDE));
+	if (thread == 0 || syscall(SYS_capget, &header, sets) != 0)
+		return 0;
+	return (uint64_t)sets[1].effective << 32 | sets[0].effective;
+}
+
+bool caller_overrides_modes(pid_t thread)
+{
+	return read_capabilities(thread) >> CAP_DAC_OVERRIDE & 1;
+}
+
+uint64_t caller_capabilities(pid_t thread)
+{
+	struct stat own, other;
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/ns/user", (int)thread);
+	/* A kernel without user namespaces has no such link. */
+	if (stat("/proc/self/ns/user", &own) == 0 &&
+	    (stat(path, &other) != 0 || other.st_ino != own.st_ino))
+		return 0;
+	return read_capabilities(thread);
 }
 
 /* --- processes --- */

@@ -54,6 +54,10 @@ bool caller_is_asked_to_end(pid_t thread);
 /* Returns true if the thread has CAP_DAC_OVERRIDE. */
 bool caller_overrides_modes(pid_t thread);
 
+/* Returns the thread's effective capabilities, a bit for each. Returns 0 if the
+ * thread is in another user namespace than the mount. */
+uint64_t caller_capabilities(pid_t thread);
+
 /* --- these need no waiting thread --- */
 
 /* Returns the process of a thread; 0 if unknown. Only the first call for a

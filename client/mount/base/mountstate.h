@@ -356,6 +356,9 @@ struct mountstate_head {
 	uint64_t last_old_handle;
 
 	struct mountstate_unsent unsent;
+
+	/* Signs the tickets of the broker's callers; 0 until it is chosen. */
+	uint8_t broker_secret[16];
 };
 
 struct mountstate {

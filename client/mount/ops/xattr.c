@@ -113,6 +113,19 @@ static const struct change_kind set_kind = {
 	.finish = finish_change,
 };
 
+/* Returns true if the name asks the broker for a grant, and answers it then. */
+static bool answer_grant(fuse_req_t req, uint64_t ino, const char *name,
+			 bool changes)
+{
+	const int eno =
+		broker_grant(&mount_of(req)->broker,
+			     &mount_request(req)->caller, ino, name, changes);
+
+	if (eno != 0)
+		fuse_reply_err(req, eno);
+	return eno != 0;
+}
+
 void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 	       const char *value, size_t bytes, int flags)
 {
@@ -126,6 +139,8 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 			    .flags = (uint32_t)flags},
 	};
 
+	if (answer_grant(req, ino, name, true))
+		return;
 	if (is_unsupported(name))
 		fuse_reply_err(req, EOPNOTSUPP);
 	else
@@ -198,6 +213,8 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 			    strlen(mountstate->head.source), bytes);
 		return;
 	}
+	if (answer_grant(req, ino, name, false))
+		return;
 	if (is_unsupported(name)) {
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;

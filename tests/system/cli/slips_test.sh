@@ -49,7 +49,7 @@ ok "a tree has mounts of each kind" $?
 # --- paths of mounts
 
 put /web/page new && put /mail/2 letter && versions >"$W/versions"
-for form in "snapshot restore monday ." "snapshot restore --to ./x monday /mail" "rm -r /mail/1 ./mail" "mkdir ./x" \
+for form in "rm -r /mail/1 ./mail" "mkdir ./x" \
 	"mv ./mail /x" "mv /mail/1 ." "cp -r . /x" "cp /mail/1 ./" "ln ./page /x" "ln -s x ./x" "put $W/far.conf ." \
 	"get -r . $W/x" "chmod -R 0 ." "chown -R 1 ." "quota set . files=1" "quota clear ." "lock ./x true" \
 	"restore --into ./x $W/full.tar" "restore --only ./page $W/full.tar" "client add x ."; do
@@ -63,10 +63,14 @@ ends 2 "write /web/page" inside "$W/sub dir" r rm ./page &&
 	ends 2 "write '/old site/css'" inside "$W/far" far rm -r ./css &&
 	ends 2 "out of the mount" inside "$M" r rm -r ../mail
 ok "the path to write is right for subdir, binds and remote clients" $?
+prints "would replace /web/page" grep ^would <(inside "$M/web" r snapshot restore --dry-run monday .) &&
+	ends 0 "would create /web/x/1" inside "$M/web" r snapshot restore --dry-run --to ./x monday /mail &&
+	prints old r cat --at monday "$W/sub dir/page"
+ok "a restore and a reader of the past take such paths" $?
 versions | diff "$W/versions" -
 ok "the refused commands have changed nothing" $?
 restore_removed() { rmdir "$PWD" && r snapshot restore monday .; }
-mkdir "$M/gone" && ends 2 "write /gone" inside "$M/gone" restore_removed
+mkdir "$M/gone" && ends 1 "/gone: no such file" inside "$M/gone" restore_removed
 ok "a working directory that was removed is still in its mount" $?
 restore_detached() { umount -l "$PWD" && r snapshot restore monday .; }
 mkdir "$W/lazy" && mount --bind "$M/web" "$W/lazy" && ends 2 "no longer mounted" inside "$W/lazy" restore_detached &&
