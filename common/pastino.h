@@ -24,6 +24,9 @@
 #define PASTINO_SNAPSHOTS (PASTINO_BIT | 2) /* /.raftfs/snapshots */
 #define PASTINO_AT	  (PASTINO_BIT | 3) /* /.raftfs/at */
 
+/* This prefix and a tag in decimal name the moment that has the tag. */
+#define PASTINO_BY_TAG "moment-"
+
 /* /.raftfs/at has a symbolic link from each time to the earlier tree of that
  * time. The inode number of such a link has this value in the bits that
  * normally hold the inode's own number. */

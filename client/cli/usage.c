@@ -189,7 +189,7 @@ static const struct usage_command commands[] = {
 	 "--dry-run\trestore, remove, schedule, run: only print the changes\n"
 	 "window\tshow or set for how long earlier trees are kept\n"
 	 "default\twindow: it gives way when room is short; a week by default\n"
-	 "forget\tempty the window now, after a secret was deleted\n"
+	 "forget\tempty the window and the journal of watch now\n"
 	 "schedule\tshow or set how many snapshots of each kind are kept\n"
 	 "run\tmake the snapshots that are due, as the timer does\n"
 	 "--step LENGTH\twindow: time between two kept trees; 1s by "

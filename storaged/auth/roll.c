@@ -56,6 +56,19 @@ bool roll_decode(const struct client_record *record,
 	return good;
 }
 
+/* The entry that makes a record changes no file, so the tree before that entry
+ * is the tree of the admission too. */
+uint64_t roll_admitted_index(const struct client_record *record)
+{
+	DistributedFs__ClientRights *rights =
+		distributed_fs__client_rights__unpack(
+			NULL, record->rights_bytes, record->rights);
+	const uint64_t index = rights != NULL ? rights->admitted_index : 0;
+
+	distributed_fs__client_rights__free_unpacked(rights, NULL);
+	return index != 0 ? index : record->index - 1;
+}
+
 static void append(struct config *config, const struct client_record *record)
 {
 	struct config_client client;

@@ -59,4 +59,7 @@ const char *roll_parse(const char *name,
 RFS_MUST_USE bool roll_decode(const struct client_record *record,
 			      struct config_client *client);
 
+/* Returns the log index at which the client was admitted (admitted.h). */
+uint64_t roll_admitted_index(const struct client_record *record);
+
 #endif

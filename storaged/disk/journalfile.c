@@ -36,6 +36,8 @@ struct journalfile {
 	uint64_t bytes;
 	uint64_t bytes_max;
 	uint64_t saved_index;
+	uint64_t emptied_count; /* of the journal, when the files last followed
+				   it */
 	struct block *block;
 };
 
@@ -108,6 +110,7 @@ struct journalfile *journalfile_open(int dir_fd, uint64_t file_bytes,
 	}
 	load(file, OLD_NAME, applied);
 	file->bytes = load(file, NAME, applied);
+	file->emptied_count = journal_emptied_count(journal);
 	journal_align(journal, applied);
 	return file;
 }
@@ -167,9 +170,22 @@ static void fill_block(struct block *block, const struct journal *journal,
 	block->crc = crc_of(block);
 }
 
+/* The names in the files must go with those in memory. A gap counts too,
+ * because the entries that this node has skipped may have a COMMAND_FORGET. */
+static void follow_emptying(struct journalfile *file)
+{
+	if (file->emptied_count == journal_emptied_count(file->journal))
+		return;
+	file->emptied_count = journal_emptied_count(file->journal);
+	close_fd(file);
+	journalfile_remove(file->dir_fd);
+	file->bytes = 0;
+}
+
 void journalfile_save(struct journalfile *file, uint64_t applied)
 {
 	journal_align(file->journal, applied);
+	follow_emptying(file);
 	const uint64_t floor = journal_index_of(journal_floor(file->journal));
 
 	if (file->saved_index < floor)

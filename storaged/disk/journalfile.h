@@ -23,7 +23,8 @@ void journalfile_close(struct journalfile *file);
 
 /* Appends the journal's new records, up to the log index `applied`, to the
  * file. Call it before the state database commits these log entries, because a
- * restart does not apply them again. */
+ * restart does not apply them again. If the journal was emptied, the older
+ * records leave the disk. */
 void journalfile_save(struct journalfile *file, uint64_t applied);
 
 /* Removes the files of a closed journal, to free their blocks and inodes. */

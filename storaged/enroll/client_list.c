@@ -20,9 +20,10 @@ struct row {
 	char key[KEY_TEXT_BYTES];
 };
 
+/* record is NULL for a section of raftfs.conf. */
 static void add_row(DistributedFs__EnrollReply *reply,
 		    const struct config_client *client, const char *state,
-		    bool has_key)
+		    const struct client_record *record)
 {
 	static DistributedFs__ClientStatus *pointers[ROWS_MAX];
 	static struct row rows[ROWS_MAX];
@@ -33,12 +34,14 @@ static void add_row(DistributedFs__EnrollReply *reply,
 	memcpy(row->name, client->name, sizeof(row->name));
 	config_share_get(client, "allow", row->allow);
 	config_share_get(client, "squash", row->squash);
-	if (has_key)
+	if (record == NULL || record->has_joined)
 		keys_public_text(client->key, row->key);
 	row->rights.allow = row->allow;
 	row->rights.squash = row->squash;
 	row->rights.anon_uid = client->anon_uid;
 	row->rights.anon_gid = client->anon_gid;
+	if (record != NULL)
+		row->rights.admitted_index = roll_admitted_index(record);
 	row->status.name = row->name;
 	row->status.rights = &row->rights;
 	row->status.state = (char *)state;
@@ -81,10 +84,10 @@ enum rfs_err client_list_fill(const struct runtime *rt, const struct roll *roll,
 	struct config_client client;
 
 	for (uint32_t i = 0; i < roll->section_count; i++)
-		add_row(reply, &roll->config->clients[i], "configured", true);
+		add_row(reply, &roll->config->clients[i], "configured", NULL);
 	while (reply->n_clients < ROWS_MAX && client_record_next(kv, &record))
 		if (roll_decode(&record, &client))
 			add_row(reply, &client, state_of(kv, &record, now_ns),
-				record.has_joined);
+				&record);
 	return kv->failed;
 }

@@ -13,6 +13,7 @@
 #include "storaged/core/auth/invitations.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
+#include "storaged/core/snapshot/past_access.h"
 #include "storaged/enroll/client_list.h"
 #include "storaged/log/submit.h"
 #include "storaged/peer/members.h"
@@ -29,7 +30,8 @@ struct task {
 	int64_t lifetime_ns;
 	uint8_t data[COMMAND_KEY_BYTES + COMMAND_RIGHTS_MAX]; /* of INVITE */
 	size_t data_bytes;
-	bool is_restore; /* REDEEM follows INVITE, with this key */
+	bool is_admission; /* the client is new, so its rights need an index */
+	bool is_restore;   /* REDEEM follows INVITE, with this key */
 	uint8_t restored_key[COMMAND_KEY_BYTES];
 	DistributedFs__EnrollReply answer;
 	uint8_t pin[TOKEN_PIN_BYTES];
@@ -146,12 +148,36 @@ static enum rfs_err check_client(struct task *task)
 	return RFS_ERR_OK;
 }
 
+/* Adds the admission to the encoded rights. Protobuf merges messages that
+ * follow each other. */
+static enum rfs_err admit(struct task *task)
+{
+	DistributedFs__ClientRights more = DISTRIBUTED_FS__CLIENT_RIGHTS__INIT;
+	struct kv kv;
+	const enum rfs_err err = state_begin_read(task->inviting->state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	more.admitted_index = past_access_admission(&kv);
+	state_end_read(task->inviting->state, &kv);
+	if (more.admitted_index == UINT64_MAX)
+		return RFS_ERR_IO;
+	if (distributed_fs__client_rights__get_packed_size(&more) >
+	    sizeof(task->data) - task->data_bytes)
+		return RFS_ERR_RANGE;
+	task->data_bytes += distributed_fs__client_rights__pack(
+		&more, task->data + task->data_bytes);
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err prepare_invite(struct task *task, struct command *command)
 {
 	enum rfs_err err =
 		task->client[0] != '\0' ? check_client(task) : RFS_ERR_OK;
 	struct node_key key;
 
+	if (err == RFS_ERR_OK && task->is_admission)
+		err = admit(task);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!ticketing_cluster_key(task->inviting->ticketing, &key))
@@ -265,6 +291,7 @@ static enum rfs_err take_request(struct task *task,
 	if (distributed_fs__client_rights__get_packed_size(asked->rights) >
 	    COMMAND_RIGHTS_MAX)
 		return RFS_ERR_RANGE;
+	task->is_admission = asked->rights->admitted_index == 0;
 	task->data_bytes += distributed_fs__client_rights__pack(
 		asked->rights, task->data + COMMAND_KEY_BYTES);
 	return RFS_ERR_OK;

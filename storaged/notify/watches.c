@@ -89,6 +89,21 @@ static uint64_t position_of(const DistributedFs__FileRequest *asked)
 	return journal_position(watch.index, (uint32_t)watch.part);
 }
 
+/* Returns the position at which a remote client was admitted; 0 for others. */
+static uint64_t admission_of(const struct request *request, struct kv *kv)
+{
+	const uint64_t index = remote_admitted_index(request, kv);
+
+	return index ? journal_position(index, 0) : 0;
+}
+
+static void refuse_unadmitted(struct request *request)
+{
+	request_fail(request, RFS_ERR_FORGOTTEN,
+		     "this client was admitted after that position; watch from "
+		     "now on, and read the tree again");
+}
+
 static void refuse(const struct watches *watches, struct request *request,
 		   enum rfs_err err)
 {
@@ -173,7 +188,7 @@ static bool try_answer(struct watches *watches, struct waiter *waiter)
 {
 	struct changelist list = {.cluster =
 					  cluster_of(watches, waiter->request)};
-	bool answered = true, has_root = true;
+	bool answered = true, has_root = true, is_admitted = true;
 	struct kv kv;
 	enum rfs_err err = state_begin_read(watches->deps.state, &kv);
 
@@ -181,6 +196,9 @@ static bool try_answer(struct watches *watches, struct waiter *waiter)
 		err = remote_check(waiter->request, &kv);
 		has_root = err == RFS_ERR_OK;
 		if (has_root)
+			is_admitted = waiter->position >=
+				      admission_of(waiter->request, &kv);
+		if (has_root && is_admitted)
 			err = collect(watches, waiter, &kv, &list);
 		if (kv.failed)
 			err = kv.failed;
@@ -189,6 +207,8 @@ static bool try_answer(struct watches *watches, struct waiter *waiter)
 	list.complete = err == RFS_ERR_OK;
 	if (err && (err != RFS_ERR_BUSY || !has_root))
 		refuse(watches, waiter->request, err);
+	else if (!is_admitted)
+		refuse_unadmitted(waiter->request);
 	else if (list.count > 0 || clock_raw_ns() >= waiter->until_raw_ns)
 		changelist_reply(&list, waiter->request, waiter->position);
 	else
@@ -295,8 +315,7 @@ static enum rfs_err begin_watch(const struct watches *watches,
 	const struct journal *journal = state_journal(state);
 	const bool resumes =
 		asked->flags == DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE;
-	const uint64_t position =
-		resumes ? position_of(asked) : end_of(journal);
+	uint64_t position = resumes ? position_of(asked) : end_of(journal);
 	struct changelist none = {.cluster = cluster_of(watches, request)};
 	struct kv kv;
 	enum rfs_err err = state_begin_read(state, &kv);
@@ -308,9 +327,19 @@ static enum rfs_err begin_watch(const struct watches *watches,
 	err = remote_check(request, &kv);
 	if (!err)
 		err = journal_filter_check(&sight);
+	const uint64_t admission = err ? 0 : admission_of(request, &kv);
+
 	state_end_read(state, &kv);
 	if (err)
 		return err;
+	/* A position that names its cluster is from an earlier watch, which
+	 * must miss no change (W1). A bare index asks for what is visible. */
+	if (position < admission && asked->cluster != 0) {
+		refuse_unadmitted(request);
+		return RFS_ERR_OK;
+	}
+	if (position < admission)
+		position = admission;
 	if (position > end_of(journal))
 		return RFS_ERR_RANGE;
 	if (position < journal_floor(journal))

@@ -35,6 +35,7 @@ struct remote_deps {
 	struct ticketing *ticketing;
 	struct user_limits *user_limits;
 	struct remote_holds *holds;
+	struct admitted *admitted;
 	const struct membership_image *members;
 };
 
@@ -85,12 +86,25 @@ bool remote_admit(struct request *request);
  */
 RFS_MUST_USE enum rfs_err remote_check(struct request *request, struct kv *kv);
 
-/* Returns true if the client may see the past state of the tree (a "moment",
- * such as a snapshot) that `tag` identifies. A remote client may see it if its
- * exported directory had the same path then. Always true for a local client.
- * Moves the cursor of `present`. */
-bool remote_sees_moment(const struct request *request, struct kv *present,
-			uint64_t tag);
+/* Returns the log index at which the client was admitted (auth/admitted.h), or
+ * 0 for a local client. Call it behind the read barrier. Moves the cursor of
+ * `present`. */
+uint64_t remote_admitted_index(const struct request *request,
+			       struct kv *present);
+
+enum remote_view {
+	REMOTE_SEES,
+	/* The export's path did not lead to the same directory then. */
+	REMOTE_OTHER_EXPORT,
+	/* The moment is private, and older than the client's admission. */
+	REMOTE_NOT_ADMITTED,
+};
+
+/* Tells whether the client may see the past state of the tree (a "moment", such
+ * as a snapshot) that `tag` identifies (X10). A local client always may. Moves
+ * the cursor of `present`. */
+enum remote_view remote_view_of(const struct request *request,
+				struct kv *present, uint64_t tag);
 
 /* Returns the ticket for an inode that a listing shows to a remote client. A
  * ticket is the node's signature, which the client must present to use that

@@ -123,6 +123,7 @@ static enum rfs_err find(struct answer *a, struct versions_page *page)
 		.user = request->reader,
 		.root = remote ? request->root : INODE_ROOT,
 		.root_path = remote ? remote->config.allow.path : "/",
+		.admitted_index = remote_admitted_index(request, a->kv),
 		.reads_max = READS_MAX,
 		.position = {asked->data.data, asked->data.len},
 		.take = take,

@@ -1,5 +1,6 @@
 /* Accepts clients, admits their requests, and passes these to router.c. */
 #include "proto/file_op.h"
+#include "storaged/auth/admitted.h"
 #include "storaged/auth/roll.h"
 #include "storaged/core/session/profiles.h"
 #include "storaged/log/read_barrier.h"
@@ -547,6 +548,7 @@ void serve_reloaded(struct serve *serve)
 		conn_close(client->conn);
 		forget(client);
 	}
+	admitted_follow(serve->remote.admitted);
 }
 
 /* A client without a session may not have had an answer yet. A mount drops the
@@ -863,14 +865,18 @@ struct serve *serve_new(const struct serve_deps *deps)
 		.read_barrier = deps->read_barrier,
 		.ticketing = deps->ticketing,
 		.holds = deps->remote_holds,
+		.admitted =
+			admitted_new(deps->rt, deps->roll, deps->read_barrier),
 		.members = deps->members,
 		.user_limits = deps->user_limits,
 	};
 	snprintf(path, sizeof(path), "%s/%s", deps->rt->config->run_dir,
 		 SOCKETS_FILES);
-	serve->listener = listener_unix(deps->rt->loop, path, SOCKET_MODE,
-					on_accepted, serve);
+	if (serve->remote.admitted)
+		serve->listener = listener_unix(
+			deps->rt->loop, path, SOCKET_MODE, on_accepted, serve);
 	if (!serve->listener) {
+		admitted_free(serve->remote.admitted);
 		free(serve);
 		return NULL;
 	}
@@ -903,8 +909,10 @@ void serve_stop(struct serve *serve)
 
 void serve_free(struct serve *serve)
 {
-	if (serve)
-		ev_timer_stop(serve->deps.rt->loop, &serve->tell);
+	if (!serve)
+		return;
+	ev_timer_stop(serve->deps.rt->loop, &serve->tell);
+	admitted_free(serve->remote.admitted);
 	free(serve);
 }
 

@@ -337,6 +337,25 @@ static void give_moment(struct answer *a, int64_t at_ns)
 	a->snapshot_list[i] = to;
 }
 
+static enum rfs_err check_found(struct answer *a, const struct moment *moment)
+{
+	switch (remote_view_of(a->request, &a->kv, moment->tag)) {
+	case REMOTE_SEES:
+		break;
+	case REMOTE_OTHER_EXPORT:
+		return not_found(a,
+				 "this client's directory did not exist "
+				 "then, or had another path: look on a node");
+	case REMOTE_NOT_ADMITTED:
+		return not_found(a, "this client was admitted after that time: "
+				    "look on a node");
+	}
+	return (a->asked->flags & DISTRIBUTED_FS__MOMENT_FLAG__MOMENT_PUBLIC) &&
+			       past_is_private(&a->meta, moment)
+		       ? RFS_ERR_PERM
+		       : RFS_ERR_OK;
+}
+
 /* By the time that is given, else by name. */
 static enum rfs_err find_moment(struct answer *a, bool by_time)
 {
@@ -356,14 +375,11 @@ static enum rfs_err find_moment(struct answer *a, bool by_time)
 		return find_moment(a, true);
 	if (err == RFS_ERR_NOENT && !by_time)
 		return not_found(a, "there is no such snapshot");
-	if (err)
-		return err;
-	if (!remote_sees_moment(a->request, &a->kv, a->moments[0].tag))
-		return not_found(a,
-				 "this client's directory did not exist "
-				 "then, or had another path: look on a node");
-	give_moment(a, at_ns);
-	return RFS_ERR_OK;
+	if (!err)
+		err = check_found(a, a->moments);
+	if (!err)
+		give_moment(a, at_ns);
+	return err;
 }
 
 /* Those after this stamp. If the page ends early, reply.value is the stamp to
@@ -378,7 +394,8 @@ static enum rfs_err give_snapshots(struct answer *a, enum key_kind set,
 
 		if (moment_of_member(&a->kv, set, ts_ns, moment) != RFS_ERR_OK)
 			break;
-		if (remote_sees_moment(a->request, &a->kv, moment->tag))
+		if (remote_view_of(a->request, &a->kv, moment->tag) ==
+		    REMOTE_SEES)
 			give_moment(a, 0);
 		if (passed == PASSES_MAX) {
 			a->reply.value = (uint64_t)ts_ns;

@@ -13,7 +13,10 @@
  *
  * A remote client sees .raftfs in the root of its export. Its paths lead to
  * past states of the exported directory, and only to those that
- * remote_sees_moment() allows.
+ * remote_view_of() allows.
+ *
+ * A mount asks with MOMENT_PUBLIC, unless it has the option `window`. It then
+ * finds no private moment (past_access.h).
  */
 #ifndef RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
 #define RAFTFS_STORAGED_SERVER_SNAPSHOT_DIRS_H
@@ -21,6 +24,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/pastino.h"
 #include "storaged/core/record/inode.h"
 #include "storaged/runtime.h"
 #include "storaged/request/request.h"
@@ -28,7 +32,7 @@
 /* A past state of the tree (a moment) is normally named by its time in
  * /.raftfs/at. If that time selects another moment, because the clock was set
  * back, the name is this prefix plus the moment's tag. */
-#define SNAPSHOT_DIRS_BY_TAG "moment-"
+#define SNAPSHOT_DIRS_BY_TAG PASTINO_BY_TAG
 
 struct snapshot_dirs_deps {
 	const struct runtime *rt;

@@ -1,4 +1,5 @@
-/* Restarts the window, and names the other places that keep deleted data. */
+/* Restarts the window and the journal of watches, and names the other places
+ * that keep deleted data. */
 #include "client/cli/files/forget.h"
 
 #include <stdio.h>
@@ -15,10 +16,8 @@
 #define FREEING_NS    (10 * NS_PER_SEC)
 #define PAUSE_US      50000
 
-/* The removal of the secret may still wait in a mount with -o fast, and the new
- * window would then begin with the secret. An undo point collects such changes.
- */
-static enum rfs_err collect_unsent(struct raftfs *fs)
+/* An undo point recalls all delegations (V4). */
+enum rfs_err forget_collect_unsent(struct raftfs *fs)
 {
 	char name[UNDO_POINT_NAME_BYTES];
 	enum rfs_err err = undo_points_add(fs, FLUSH_LIFE_NS, name);
@@ -61,32 +60,36 @@ static enum rfs_err await_freeing(struct raftfs *fs, bool *is_freed)
 	return err;
 }
 
-static int restart_window(struct cli *cli, int64_t oldest_ns, bool *is_freed)
+static int ask_first(struct cli *cli, int64_t oldest_ns)
 {
 	char oldest[SHOW_TIME_BYTES];
-	int status =
-		question_ask(cli,
-			     "lose all earlier trees of the window, since "
-			     "%.*s? Nobody can then undelete from them.",
-			     SHOW_SECONDS_LENGTH, show_time(oldest_ns, oldest));
 
-	if (status != CLI_OK)
-		return status;
+	return question_ask(cli,
+			    "lose all earlier trees of the window, since "
+			    "%.*s? Nobody can then undelete from them.",
+			    SHOW_SECONDS_LENGTH, show_time(oldest_ns, oldest));
+}
+
+/* The removal of the secret may still wait in a mount with -o fast. The new
+ * window would then begin with the secret, and the journal with its name. */
+static int restart_past(struct cli *cli, bool has_window, bool *is_freed)
+{
 	/* The first command does not wait for a mount that is cut off. */
 	enum rfs_err err = snapshot_window_forget(cli->fs);
 
 	if (err != RFS_ERR_OK)
 		return cli_fail("forget", err);
-	err = collect_unsent(cli->fs);
-	if (err == RFS_ERR_OK)
+	err = forget_collect_unsent(cli->fs);
+	if (err == RFS_ERR_OK && has_window)
 		err = await_freeing(cli->fs, is_freed);
 	if (err == RFS_ERR_OK)
 		err = snapshot_window_forget(cli->fs);
 	if (err == RFS_ERR_OK)
 		return CLI_OK;
-	status = cli_fail("forget", err);
-	fputs("raftfs: forget: the window has lost its past, but it may begin "
-	      "before the latest changes of mounts; repeat this command\n",
+	const int status = cli_fail("forget", err);
+
+	fputs("raftfs: forget: the past is forgotten, but perhaps not the "
+	      "latest changes of mounts; repeat this command\n",
 	      stderr);
 	return status;
 }
@@ -164,16 +167,17 @@ int forget_run(struct cli *cli)
 		return cli_fail("forget", err);
 	const bool has_window = history.window_ns != 0;
 	bool is_freed = false;
-	const int status =
-		has_window ? restart_window(cli, history.oldest_ns, &is_freed)
-			   : CLI_OK;
+	int status = has_window ? ask_first(cli, history.oldest_ns) : CLI_OK;
 
+	if (status == CLI_OK)
+		status = restart_past(cli, has_window, &is_freed);
 	if (status != CLI_OK)
 		return status;
 	result_print("forgotten",
 		     has_window ? "The window has lost its past, and begins "
-				  "again now."
-				: "The cluster has no window.",
+				  "again now. So does the journal of watch."
+				: "The cluster has no window. The journal of "
+				  "watch begins again now.",
 		     result_bool("window", has_window));
 	return print_holders(cli->fs, has_window && !is_freed);
 }

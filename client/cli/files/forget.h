@@ -9,4 +9,8 @@
  * cli->fs must be open. Returns the exit code. */
 RFS_MUST_USE int forget_run(struct cli *cli);
 
+/* Makes all mounts commit the changes of names that they have kept back. Only
+ * root can rely on it. */
+RFS_MUST_USE enum rfs_err forget_collect_unsent(struct raftfs *fs);
+
 #endif

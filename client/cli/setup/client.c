@@ -2,11 +2,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "health/collect.h"
-#include "common/output/json_message.h"
+#include "common/output/json.h"
 #include "common/output/quote.h"
 #include "client/cli/setup/invite.h"
+#include "client/cli/files/forget.h"
 #include "client/cli/files/host_paths.h"
 #include "client/lib/change.h"
 #include "common/config/config_share.h"
@@ -92,6 +94,26 @@ static int make_directory(struct cli *cli, const struct config_client *client)
 	return status;
 }
 
+/* The client will see the past from its admission on. So a removal that a mount
+ * with -o fast has confirmed must reach the log first. The admission does not
+ * depend on this step: users other than root may be refused it. */
+static int collect_removals(struct cli *cli, const char *what)
+{
+	int status = invite_await_cluster(cli, what);
+
+	if (status == CLI_OK)
+		status = cli_open(cli);
+	if (status == CLI_OK && forget_collect_unsent(cli->fs) != RFS_ERR_OK &&
+	    geteuid() == 0)
+		fprintf(stderr,
+			"raftfs: %s: the mounts have not sent their latest "
+			"changes, so the client may see what they have just "
+			"removed; to prevent that, run: raftfs snapshot "
+			"forget\n",
+			what);
+	return status;
+}
+
 /* "/a//b/" becomes "/a/b". */
 static void drop_extra_slashes(char *path)
 {
@@ -146,6 +168,8 @@ static int add(struct cli *cli, struct wish *wish, int argc, char **argv)
 	asked.client = argv[0];
 	asked.rights = &rights;
 	snprintf(text, sizeof(text), "client add %.31s", argv[0]);
+	if (argc == 2 && (status = collect_removals(cli, text)) != CLI_OK)
+		return status;
 	status = invite_make(cli, text, &asked, &wish->invite);
 	if (status != CLI_OK)
 		return status;
@@ -172,6 +196,25 @@ static void print_row(const DistributedFs__ClientStatus *client, int width)
 	       has_files ? rights->allow : "time", rights->squash, anon);
 	quote_print(stdout, has_files ? rights->allow + 3 : "-");
 	putchar('\n');
+}
+
+/* The admission is left out: it is no setting, and a restore changes it. */
+static void print_json(struct json *json,
+		       const DistributedFs__ClientStatus *client)
+{
+	const DistributedFs__ClientRights *rights = client->rights;
+
+	json_open(json, NULL, '{');
+	json_text(json, "name", client->name);
+	json_open(json, "rights", '{');
+	json_text(json, "allow", rights->allow);
+	json_text(json, "squash", rights->squash);
+	json_uint(json, "anon_uid", rights->anon_uid);
+	json_uint(json, "anon_gid", rights->anon_gid);
+	json_close(json, '}');
+	json_text(json, "state", client->state);
+	json_text(json, "key", client->key);
+	json_close(json, '}');
 }
 
 static void print_table(const DistributedFs__EnrollReply *list)
@@ -202,8 +245,7 @@ static int list(struct cli *cli)
 		json_init(&json, stdout);
 		json_open(&json, NULL, '[');
 		for (size_t i = 0; i < reply->enroll->n_clients; i++)
-			json_message(&json, NULL,
-				     &reply->enroll->clients[i]->base);
+			print_json(&json, reply->enroll->clients[i]);
 		json_close(&json, ']');
 	} else {
 		print_table(reply->enroll);

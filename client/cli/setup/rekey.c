@@ -35,7 +35,7 @@ static int invite_again(struct cli *cli,
 	if (status != CLI_OK)
 		return status;
 	collect_free(reply);
-	asked.rights = client->rights;
+	asked.rights = client->rights; /* with the time of its admission */
 	status = invite_make(cli, "rekey", &asked, &invite);
 	if (status != CLI_OK) {
 		fprintf(stderr,

@@ -20,6 +20,7 @@ struct journal {
 	uint64_t floor;
 	uint64_t index;
 	uint64_t generation;
+	uint64_t emptied_count;
 };
 
 static size_t padded(size_t bytes)
@@ -116,6 +117,7 @@ void journal_align(struct journal *journal, uint64_t index)
 	if (index > journal->index || position < journal->floor) {
 		journal->first = journal->end;
 		journal->floor = position;
+		journal->emptied_count++;
 	}
 	const uint64_t end = journal_seek(journal, position);
 
@@ -130,6 +132,14 @@ void journal_begin(struct journal *journal, uint64_t after, uint64_t last)
 {
 	journal_align(journal, after);
 	journal->index = last;
+}
+
+void journal_forget(struct journal *journal)
+{
+	if (journal->first < journal->end)
+		journal->floor = record_of(journal, journal->end - 1)->position;
+	journal->first = journal->end;
+	journal->emptied_count++;
 }
 
 static void *append(struct journal *journal, size_t bytes)
@@ -179,4 +189,9 @@ uint64_t journal_index(const struct journal *journal)
 uint64_t journal_generation(const struct journal *journal)
 {
 	return journal->generation;
+}
+
+uint64_t journal_emptied_count(const struct journal *journal)
+{
+	return journal->emptied_count;
 }

@@ -93,6 +93,9 @@ void journal_align(struct journal *journal, uint64_t index);
 /* Call this before adding the records of the entries in (after, last]. */
 void journal_begin(struct journal *journal, uint64_t after, uint64_t last);
 
+/* Drops all records. A watcher that has had them all can go on. */
+void journal_forget(struct journal *journal);
+
 /* Copies the record and sets the lengths of its names. The oldest records are
  * dropped if room is needed. */
 void journal_add(struct journal *journal, const struct journal_record *record,
@@ -106,6 +109,9 @@ uint64_t journal_index(const struct journal *journal);
 /* Returns a counter that rises whenever journal_align() moves the journal's
  * end. Record numbers that were obtained before such a move are invalid. */
 uint64_t journal_generation(const struct journal *journal);
+
+/* Returns how often the journal has dropped all its records at once. */
+uint64_t journal_emptied_count(const struct journal *journal);
 
 /* Returns the number of the first record after a position. Records have
  * consecutive numbers. */

@@ -92,6 +92,57 @@ static bool was_reachable(const struct journal_filter *sight, uint64_t position)
 	return dir == top;
 }
 
+/* Returns the position whose permissions and parent count as the present ones
+ * of `dir`. For a directory that is gone, that is the position of its removal.
+ */
+static uint64_t latest_position(const struct journal_filter *sight,
+				uint64_t dir)
+{
+	struct inode inode;
+
+	if (!inode_load(sight->kv, dir, &inode) && inode.nlink > 0)
+		return UINT64_MAX;
+	const struct journal_record *last =
+		nameindex_last_rights(sight->index, dir);
+
+	return last ? last->position : UINT64_MAX;
+}
+
+/* Returns true if the user may now search all directories above `dir`. The
+ * directory may have left the export since the change. */
+static bool is_reachable(const struct journal_filter *sight, uint64_t dir)
+{
+	uint64_t position = latest_position(sight, dir);
+
+	for (uint32_t i = 0; dir != sight->root && dir != INODE_ROOT; i++) {
+		dir = parent_at(sight, dir, position);
+		position = latest_position(sight, dir);
+		if (i == JOURNAL_FILTER_LEVELS_MAX ||
+		    !was_allowed(sight, dir, position, PERMISSIONS_SEARCH))
+			return false;
+	}
+	return true;
+}
+
+/* Returns true if the present permissions let the user list each directory of
+ * the path, wherever that directory is now. */
+static bool is_listable(const struct journal_filter *sight,
+			const struct journal_filter_path *path)
+{
+	for (uint32_t i = 0; i < path->count; i++) {
+		const uint64_t dir = path->steps[i].dir;
+		const uint64_t position = latest_position(sight, dir);
+		const bool has_moved = i + 1 < path->count &&
+				       parent_at(sight, dir, position) !=
+					       path->steps[i + 1].dir;
+
+		if (!was_allowed(sight, dir, position, rights_needed(sight)) ||
+		    (has_moved && !is_reachable(sight, dir)))
+			return false;
+	}
+	return is_reachable(sight, sight->dir);
+}
+
 /* --- exports --- */
 
 static bool is_confined(const struct journal_filter *sight)
@@ -190,6 +241,8 @@ static bool was_visible(const struct journal_filter *sight,
 		return false;
 	if (sight->user->uid == 0)
 		return true;
+	if (!is_listable(sight, path))
+		return false;
 	for (uint32_t i = 0; i < path->count; i++)
 		if (!was_allowed(sight, path->steps[i].dir, position,
 				 rights_needed(sight)))

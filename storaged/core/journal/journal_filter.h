@@ -3,8 +3,9 @@
  *
  * A user sees a name only if find(1) would have shown it just before the change
  * (STORAGE.md W2): the directories above the watched one were searchable, and
- * the watched one and those below it were readable too. So the answer does not
- * depend on when it is asked for, or on which node.
+ * the watched one and those below it were readable too. The present
+ * permissions must allow the same. A removed directory counts with the last
+ * permissions and parent that it had.
  *
  * A remote client sees only what was in its export just before the change, and
  * only while the export's root directory had the export's path (X11). The

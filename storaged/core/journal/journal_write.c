@@ -76,6 +76,8 @@ void journal_write_command(struct apply *a)
 {
 	const enum journal_kind kind = kind_of(a);
 
+	if (a->journal && a->command->op == COMMAND_FORGET)
+		journal_forget(a->journal);
 	if (!a->journal || kind == 0 || a->effects->changed_count == 0)
 		return;
 	struct journal_record record = record_of(a, kind, &a->result->attr);

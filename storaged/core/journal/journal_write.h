@@ -5,8 +5,9 @@
 
 #include "storaged/core/apply.h"
 
-/* Adds the journal record of a->command, if that command needs one. Call it
- * after each command that succeeded. */
+/* Adds the journal record of a->command, if that command needs one.
+ * COMMAND_FORGET empties the journal. Call it after each command that
+ * succeeded. */
 void journal_write_command(struct apply *a);
 
 /* Adds the journal record of a RENAME that has succeeded. `other` is the inode

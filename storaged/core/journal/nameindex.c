@@ -409,6 +409,15 @@ const struct journal_record *nameindex_rights(struct nameindex *index,
 	return earliest ? journal_at(index->journal, earliest->value) : NULL;
 }
 
+const struct journal_record *nameindex_last_rights(struct nameindex *index,
+						   uint64_t dir)
+{
+	const struct fact *fact =
+		search(index, *bucket_of(index, dir), FACT_RIGHTS, dir);
+
+	return fact ? journal_at(index->journal, fact->value) : NULL;
+}
+
 uint64_t nameindex_steps(const struct nameindex *index)
 {
 	return index->steps;

@@ -52,6 +52,11 @@ bool nameindex_next(struct nameindex *index, uint64_t ino, uint64_t position,
 const struct journal_record *nameindex_rights(struct nameindex *index,
 					      uint64_t dir, uint64_t position);
 
+/* Returns the newest JOURNAL_RIGHTS record of `dir`, or NULL. For a directory
+ * that is gone, that record is from its removal. */
+const struct journal_record *nameindex_last_rights(struct nameindex *index,
+						   uint64_t dir);
+
 /* Counts the steps of all searches, so that callers can bound their work. */
 uint64_t nameindex_steps(const struct nameindex *index);
 

@@ -146,6 +146,13 @@ static void lift_limits(struct past *past)
 	past->stop_offset = past->shift = 0;
 }
 
+bool past_is_private(const struct meta *meta, const struct moment *moment)
+{
+	const bool is_snapshot = moment->name[0] && !moment->end_ns;
+
+	return !is_snapshot && history_was_default(meta, moment->ts_ns);
+}
+
 struct kv *past_enter(struct past *past, struct kv *present,
 		      const struct meta *meta)
 {
@@ -155,15 +162,9 @@ struct kv *past_enter(struct past *past, struct kv *present,
 		.next = op_next,
 	};
 	const struct moment *moment = &past->moment;
-	const bool is_snapshot = moment->name[0] && !moment->end_ns;
 
 	lift_limits(past);
-	/* In a private state, users can read only their own files. A state is
-	 * private if it was saved while the cluster had its default retention
-	 * period, which no administrator asked for. Snapshots are never
-	 * private, but undo points can be. */
-	past->is_private =
-		!is_snapshot && history_was_default(meta, moment->ts_ns);
+	past->is_private = past_is_private(meta, moment);
 	past->is_forgotten =
 		!moment->name[0] && moment->ts_ns < meta->history.since_ns;
 	past->kv = (struct kv){.ops = &ops, .txn = past};

@@ -58,6 +58,11 @@ RFS_MUST_USE enum rfs_err past_open(struct past *past, struct kv *present,
 
 struct meta;
 
+/* Returns true if the moment was made under the default window, which no
+ * administrator has asked for. Snapshots are never private, but undo points can
+ * be. */
+bool past_is_private(const struct meta *meta, const struct moment *moment);
+
 /* Returns a transaction that shows the tree at past->moment, which the caller
  * has loaded. Unlike past_open(), it reads nothing, and the result must not be
  * used to walk extents. */

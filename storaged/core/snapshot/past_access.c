@@ -6,6 +6,7 @@
 #include "storaged/core/auth/export.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/query.h"
+#include "storaged/core/record/meta.h"
 #include "storaged/core/snapshot/undo.h"
 
 /* An inode as it is now, or as it was in the last saved state before its
@@ -148,4 +149,25 @@ bool past_access_shows(struct past *past, const struct command_user *who,
 		return false;
 	return past_access_allow(past, who, &then, PERMISSIONS_SEARCH) ==
 	       RFS_ERR_OK;
+}
+
+/* If the tree has not changed since the newest moment, the window will make no
+ * other moment that shows it. The client needs that one to bring back the first
+ * file that it deletes. */
+uint64_t past_access_admission(struct kv *present)
+{
+	struct moment newest;
+	struct meta meta;
+
+	if (meta_load(present, &meta) != RFS_ERR_OK)
+		return UINT64_MAX;
+	if (meta.history.window_ns && !meta.history.due_ns &&
+	    moment_up_to(present, INT64_MAX, &newest) == RFS_ERR_OK)
+		return newest.index;
+	return meta.applied_index;
+}
+
+bool past_access_precedes(const struct past *past, uint64_t admitted_index)
+{
+	return past->is_private && past->moment.index < admitted_index;
 }

@@ -51,4 +51,12 @@ bool past_access_shows(struct past *past, const struct command_user *who,
 bool past_access_owns(struct past *past, const struct command_user *who,
 		      const struct inode *then);
 
+/* Returns the log index at which a remote client that is admitted now begins to
+ * see the past, or UINT64_MAX if `present` has failed. */
+uint64_t past_access_admission(struct kv *present);
+
+/* Returns true if the past state is private, and older than the admission of a
+ * remote client. No user of that client may see it, not even root. */
+bool past_access_precedes(const struct past *past, uint64_t admitted_index);
+
 #endif

@@ -281,6 +281,9 @@ static bool reaches(struct search *s, struct tree *tree, uint64_t ino,
 	const struct versions_question *question = s->question;
 	struct inode dir = {.parent = ino};
 
+	if (tree->ts_ns != NOW_NS &&
+	    past_access_precedes(&tree->past, question->admitted_index))
+		return false;
 	if (sees_everything(s))
 		return true;
 	for (uint32_t level = 0; dir.ino != question->root; level++)

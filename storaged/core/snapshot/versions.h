@@ -56,6 +56,8 @@ struct versions_question {
 	 * root_path led to that directory at that time (X10). */
 	uint64_t root;
 	const char *root_path;
+	/* For a remote client, the log index of its admission; otherwise 0. */
+	uint64_t admitted_index;
 	/* Limits the work for one page of results. The page ends after the step
 	 * in which the database reads exceed this number. */
 	uint64_t reads_max;

@@ -55,10 +55,12 @@ ok "a file is watched by its name" $?
 # --- users
 begin=$(now)
 (cd "$W/m1/t" && mkdir -m 700 own && mkdir own/secret &&
-	setfacl -m u:1001:rx own && mkdir own/shared && chmod 700 own && sync .)
-[ "$(as_user watch --no-wait --since "$begin" "$TOP/t" 2>&1 | grep -o 'own/.*')" = \
-	own/shared ]
+	setfacl -m u:1001:rx own && mkdir own/shared && sync .)
+own_names() { as_user watch --no-wait --since "$begin" "$TOP/t" 2>&1 | grep -o 'own/.*'; }
+[ "$(own_names)" = own/shared ]
 ok "a user sees only the names that were readable at the time" $?
+chmod 700 "$W/m1/t/own" && sync "$W/m1/t" && [ -z "$(own_names)" ]
+ok "and that are readable now" $?
 as_user watch --no-wait "$TOP/t/own" 2>&1 | grep -q "permission denied"
 ok "and cannot watch a closed directory" $?
 

@@ -17,6 +17,7 @@
 #include "proto/tls.h"
 #include "storaged/core/op_table.h"
 #include "storaged/request/remote_holds.h"
+#include "storaged/auth/admitted.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/core/batch.h"
 #include "storaged/core/query.h"
@@ -177,6 +178,7 @@ static int set_up(void **state)
 	assert_int_equal(keys_generate(&key), RFS_ERR_OK);
 	tls = tls_new(&key);
 	trio->nodes[0].s.config.client_count = 1;
+	trio->nodes[0].s.roll.section_count = 1;
 	section = trio->nodes[0].s.config.clients;
 	*section = (struct config_client){.name = "c1",
 					  .allow = {true, "/ci"},
@@ -1464,6 +1466,99 @@ static void a_watcher_has_the_rights_of_its_squashed_user(void **state)
 	assert_changes("+anns/b+c");
 }
 
+static void turn_window_on(void)
+{
+	prepare(OP(DEFAULT_WINDOW), (struct handle){0}, "");
+	request.length = 3600 * NS_PER_SEC;
+	request.offset = NS_PER_SEC;
+	send_local();
+}
+
+/* Returns the root of a moment that only the window keeps. */
+static struct handle private_moment(void)
+{
+	const struct handle root = snapshot("brief");
+
+	make(OP(REMOVE_SNAPSHOT), (struct handle){0}, "brief", 0);
+	return root;
+}
+
+/* The client is removed from raftfs.conf, and added again as it was. */
+static void admit_again(void)
+{
+	struct storaged *s = &trio->nodes[0].s;
+
+	s->config.client_count = s->roll.section_count = 0;
+	serve_reloaded(s->serve);
+	s->config.client_count = s->roll.section_count = 1;
+	assert_int_equal(reload(), RFS_ERR_OK);
+}
+
+static void a_new_admission_ends_tickets_and_positions(void **state)
+{
+	(void)state;
+	turn_window_on();
+	begin_watching();
+	make(OP(CREATE), ci, "secret", 0644);
+	const struct handle kept = snapshot("kept"), root = private_moment();
+	const struct handle old = get(OP(LOOKUP), root, "secret");
+
+	make(OP(UNLINK), ci, "secret", 0);
+	const struct handle last = private_moment();
+
+	admit_again();
+	assert_int_equal(ask(OP(READ), old, ""), RFS_ERR_STALE);
+	assert_int_equal(ask(OP(READDIR), root, ""), RFS_ERR_STALE);
+	prepare(OP(COPY), get(OP(CREATE), top, "copy"), "");
+	request.target_ino = old.ino;
+	request.target_ticket = old.ticket;
+	request.mode = 0;
+	request.length = 1;
+	assert_int_equal(send_remote(), RFS_ERR_STALE);
+	get(OP(LOOKUP), kept, "secret");
+	/* It is older than the admission, but shows the tree of that time. */
+	assert_int_equal(ask(OP(READDIR), last, ""), RFS_ERR_OK);
+	prepare_watch(top);
+	assert_int_equal(send_remote(), RFS_ERR_FORGOTTEN);
+	request.flags = DISTRIBUTED_FS__WATCH_FLAG__WATCH_SINCE;
+	assert_int_equal(send_remote(), RFS_ERR_FORGOTTEN);
+	request.cluster = 0;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	since = reply->raft_index;
+	prepare_watch(top);
+	assert_changes("+copy");
+}
+
+/* Asks as a node does that has just started. */
+static uint64_t admission_after_restart(void)
+{
+	struct storaged *s = &trio->nodes[0].s;
+	struct admitted *admitted =
+		admitted_new(&s->rt, &s->roll, s->read_barrier);
+	struct kv kv;
+
+	assert_int_equal(state_begin_read(s->state, &kv), RFS_ERR_OK);
+	const uint64_t index = admitted_index(admitted, &kv, section->name);
+
+	state_end_read(s->state, &kv);
+	admitted_free(admitted);
+	return index;
+}
+
+static void an_admission_outlasts_a_restart_and_a_new_key(void **state)
+{
+	const uint64_t first = admission_after_restart();
+
+	(void)state;
+	make(OP(CREATE), ci, "later", 0644);
+	section->key[0] ^= 1;
+	assert_int_equal(admission_after_restart(), first);
+	strcpy(section->allow.path, "/ci/dir");
+	assert_true(admission_after_restart() > first);
+	strcpy(section->allow.path, "/ci");
+	assert_true(admission_after_restart() > first);
+}
+
 static void a_client_has_a_limited_number_of_watches(void **state)
 {
 	(void)state;
@@ -1680,6 +1775,8 @@ int main(void)
 		REMOTE(a_watched_directory_is_seen_only_while_inside),
 		REMOTE(a_new_root_has_no_earlier_changes),
 		REMOTE(a_watcher_has_the_rights_of_its_squashed_user),
+		REMOTE(a_new_admission_ends_tickets_and_positions),
+		REMOTE(an_admission_outlasts_a_restart_and_a_new_key),
 		REMOTE(a_client_has_a_limited_number_of_watches),
 		REMOTE(a_client_sees_only_its_own_quotas),
 		REMOTE(a_file_that_left_shows_no_foreign_quota),

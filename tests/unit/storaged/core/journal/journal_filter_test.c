@@ -1,4 +1,5 @@
-/* Paths and rights of changes, against a walk of the tree before each one. */
+/* Paths and rights of changes, against a walk of the tree before each one, and
+ * against the present permissions. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,6 +13,7 @@
 #include "tests/unit/storaged/testfs.h"
 
 #define STEPS	   400u
+#define LAG	   20u
 #define NODES_MAX  (2 * STEPS + 3)
 #define PATH_BYTES 128
 #define LINE_BYTES 384
@@ -23,6 +25,12 @@ struct node {
 	uint64_t dir;
 	const char *name;
 	uint32_t mode;
+};
+
+/* What the permissions of that time showed of one name of a change. */
+struct sighting {
+	char path[PATH_BYTES];	   /* the names upwards; "-" if hidden */
+	uint64_t dirs[PATH_BYTES]; /* the directory of each name */
 };
 
 struct world {
@@ -47,10 +55,10 @@ static bool allows(const struct world *w, uint64_t dir, uint32_t bits)
 	return w->user.uid == 0 || (w->nodes[dir].mode & bits) == bits;
 }
 
-/* The names upwards from `name`; "-" if the watcher must not see it. */
 static void expect_path(const struct world *w, uint64_t ino, struct node at,
-			char path[PATH_BYTES])
+			struct sighting *then)
 {
+	char *path = then->path;
 	const struct node root = w->nodes[w->watched];
 	bool inside = ino != w->watched;
 	bool seen = !w->is_export ||
@@ -60,13 +68,47 @@ static void expect_path(const struct world *w, uint64_t ino, struct node at,
 	for (; at.dir != 0; at = w->nodes[at.dir]) {
 		if (inside || !w->is_export)
 			seen &= allows(w, at.dir, inside ? 05 : 01);
-		if (inside)
+		if (inside) {
+			then->dirs[length] = at.dir;
 			path[length++] = at.name[0];
+		}
 		inside &= at.dir != w->watched;
 	}
 	path[length] = '\0';
 	if (inside || !seen)
 		snprintf(path, PATH_BYTES, "-");
+}
+
+/* A removed directory keeps its last place and mode in the model. */
+static bool reaches(const struct world *w, uint64_t dir)
+{
+	while (dir != INODE_ROOT && !(w->is_export && dir == w->watched)) {
+		dir = w->nodes[dir].dir;
+		if (!allows(w, dir, 01))
+			return false;
+	}
+	return true;
+}
+
+static const char *expect_now(const struct world *w,
+			      const struct sighting *then)
+{
+	bool seen = then->path[0] != '-' && reaches(w, w->watched);
+
+	for (size_t i = 0; seen && then->path[i] != '\0'; i++)
+		seen = allows(w, then->dirs[i], 05) &&
+		       reaches(w, then->dirs[i]);
+	return seen ? then->path : "-";
+}
+
+static const char *expect_line(const struct world *w,
+			       const struct sighting then[2])
+{
+	static char line[LINE_BYTES];
+
+	snprintf(line, sizeof(line), "%s %s", expect_now(w, &then[0]),
+		 expect_now(w, &then[1]));
+	return line;
 }
 
 static uint64_t draw_inode(struct world *w)
@@ -121,30 +163,31 @@ static bool change_one(struct world *w, uint64_t ino, struct node at)
 	return !err;
 }
 
-/* Makes a random change, and says what the watcher must see of it. */
-static void step(struct world *w, char line[LINE_BYTES])
+/* Makes a random change, and notes what the watcher could see of it. */
+static void step(struct world *w, struct sighting then[2])
 {
-	char path[PATH_BYTES], to_path[PATH_BYTES] = "-";
+	static const struct sighting hidden = {.path = "-"};
 	uint64_t ino, other;
 	const struct node at = draw_place(w, &ino), to = draw_place(w, &other);
 	const uint32_t flags =
 		other && prng_below(&w->prng, 2) ? COMMAND_EXCHANGE : 0;
 	bool done;
 
-	expect_path(w, ino, at, path);
+	then[1] = hidden;
+	expect_path(w, ino, at, &then[0]);
 	if (ino == other || prng_below(&w->prng, 3) > 0) {
 		done = change_one(w, ino, at);
 	} else {
-		expect_path(w, other, to, to_path);
+		expect_path(w, other, to, &then[1]);
 		done = !testfs_rename(w->fs, at.dir, at.name, to.dir, to.name,
 				      flags);
-		if (done) {
+		if (done)
 			put_at(w, ino, to);
+		if (done && flags)
 			put_at(w, other, at);
-		}
 	}
-	snprintf(line, LINE_BYTES, "%s %s", done ? path : "-",
-		 done ? to_path : "-");
+	if (!done)
+		then[0] = then[1] = hidden;
 }
 
 static enum rfs_err cover(struct world *w, struct nameindex *index,
@@ -219,8 +262,8 @@ static void end_world(struct world *w, struct nameindex *index)
 
 static void early_and_late_watchers_see_what_a_walk_saw(void **state)
 {
-	static char lines[STEPS][LINE_BYTES];
-	uint64_t entries[STEPS], seen = 0;
+	static struct sighting lines[STEPS][2];
+	uint64_t entries[STEPS], seen = 0, hidden_late = 0;
 	struct world w;
 
 	(void)state;
@@ -235,15 +278,24 @@ static void early_and_late_watchers_see_what_a_walk_saw(void **state)
 		for (size_t i = 0; i < STEPS; i++) {
 			step(&w, lines[i]);
 			entries[i] = w.fs->index;
-			seen += lines[i][0] != '-';
-			assert_sees(&w, early, entries[i], lines[i]);
+			seen += lines[i][0].path[0] != '-';
+			assert_sees(&w, early, entries[i],
+				    expect_line(&w, lines[i]));
+			if (i >= LAG)
+				assert_sees(&w, early, entries[i - LAG],
+					    expect_line(&w, lines[i - LAG]));
 		}
-		for (size_t i = 0; i < STEPS; i++)
-			assert_sees(&w, late, entries[i], lines[i]);
+		for (size_t i = 0; i < STEPS; i++) {
+			const char *line = expect_line(&w, lines[i]);
+
+			hidden_late += line[0] != lines[i][0].path[0];
+			assert_sees(&w, late, entries[i], line);
+		}
 		nameindex_free(early);
 		end_world(&w, late);
 	}
 	assert_true(seen > 1000);
+	assert_true(hidden_late > 100);
 }
 
 static void a_file_is_reported_by_its_first_watched_name(void **state)

@@ -141,6 +141,25 @@ static void damage_raises_the_floor(void **state)
 	assert_int_equal(whole_after(node, 150), 100);
 }
 
+static void forgotten_records_leave_the_disk(void **state)
+{
+	struct node *node = *state;
+
+	apply(node, 1, 600);
+	assert_int_equal(faccessat(node->dir_fd, "journal.old", F_OK, 0), 0);
+	journal_begin(node->journal, 600, 605);
+	journal_forget(node->journal);
+	/* A watcher that has had the last record goes on. */
+	assert_int_equal(whole_after(node, 600), 600);
+	apply(node, 606, 620);
+	assert_int_equal(faccessat(node->dir_fd, "journal.old", F_OK, 0), -1);
+	restart(node, 620);
+	assert_int_equal(
+		journal_at(node->journal, journal_seek(node->journal, 0))
+			->position,
+		journal_position(606, 0));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -151,6 +170,7 @@ int main(void)
 		TEST(skipped_entries_raise_the_floor),
 		TEST(a_restart_keeps_the_whole_ring),
 		TEST(damage_raises_the_floor),
+		TEST(forgotten_records_leave_the_disk),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
