@@ -1,6 +1,8 @@
 /* What only looks: attributes, directories, extended attributes, space. */
 #include "client/lib/look.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,8 +28,9 @@ static enum rfs_err run_for_attr(struct raftfs *fs, struct call *call,
 	return err;
 }
 
-enum rfs_err raftfs_lookup(struct raftfs *fs, uint64_t parent, const char *name,
-			   struct raftfs_attr *attr)
+static enum rfs_err look_up(struct raftfs *fs, uint64_t parent,
+			    const char *name, uint32_t flags,
+			    struct raftfs_attr *attr)
 {
 	ProtobufCBinaryData field;
 	struct call call;
@@ -38,9 +41,37 @@ enum rfs_err raftfs_lookup(struct raftfs *fs, uint64_t parent, const char *name,
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_LOOKUP);
 	call.request.ino = parent;
 	call.request.name = field;
+	call.request.flags = flags;
 	if (parent == PASTINO_AT)
 		(void)convert_time(name, &call.request);
 	return run_for_attr(fs, &call, attr);
+}
+
+enum rfs_err raftfs_lookup(struct raftfs *fs, uint64_t parent, const char *name,
+			   struct raftfs_attr *attr)
+{
+	return look_up(fs, parent, name, 0, attr);
+}
+
+enum rfs_err look_up_public(struct raftfs *fs, uint64_t parent,
+			    const char *name, struct raftfs_attr *attr)
+{
+	return look_up(fs, parent, name,
+		       DISTRIBUTED_FS__MOMENT_FLAG__MOMENT_PUBLIC, attr);
+}
+
+enum rfs_err look_at_public(struct raftfs *fs, uint64_t tag)
+{
+	char name[sizeof(PASTINO_BY_TAG) + 20];
+	struct raftfs_attr root;
+	struct call call;
+
+	snprintf(name, sizeof(name), PASTINO_BY_TAG "%" PRIu64, tag);
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT);
+	call.request.name =
+		(ProtobufCBinaryData){strlen(name), (uint8_t *)name};
+	call.request.flags = DISTRIBUTED_FS__MOMENT_FLAG__MOMENT_PUBLIC;
+	return run_for_attr(fs, &call, &root);
 }
 
 enum rfs_err raftfs_getattr(struct raftfs *fs, uint64_t ino,

@@ -1,5 +1,5 @@
-/* Read-ahead of directories: the mount lists them before a program asks. Not
- * part of the interface of libraftfs. */
+/* Reads that only a mount needs: read-ahead of directories, and lookups that
+ * avoid the default window. Not part of the interface of libraftfs. */
 #ifndef RAFTFS_CLIENT_LIB_LOOK_H
 #define RAFTFS_CLIENT_LIB_LOOK_H
 
@@ -15,5 +15,15 @@ RFS_MUST_USE bool look_ahead_begin(struct raftfs *fs, uint64_t dir,
  * the directory (a delegation). */
 RFS_MUST_USE bool look_ahead_end(struct raftfs *fs, struct call *call,
 				 struct raftfs_page *page);
+
+/* Like raftfs_lookup() in /.raftfs/at or /.raftfs/snapshots. Returns PERM if
+ * the name leads to the default window, or to an undo point made under it. */
+RFS_MUST_USE enum rfs_err look_up_public(struct raftfs *fs, uint64_t parent,
+					 const char *name,
+					 struct raftfs_attr *attr);
+
+/* Returns PERM if the earlier tree with this tag is of that kind, and NOENT if
+ * there is no such tree. */
+RFS_MUST_USE enum rfs_err look_at_public(struct raftfs *fs, uint64_t tag);
 
 #endif

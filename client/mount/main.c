@@ -208,6 +208,7 @@ static int open_mount(struct mount *mount, const struct options *options)
 	modules_init_tables(mount);
 	mount->attr_timeout_s = options->attr_timeout_s;
 	mount->sync_dio = options->sync_dio;
+	mount->shows_window = options->window;
 	if (options->source.hosts.count > 0)
 		subdir_set_path(options->source.dir, true);
 	else if (options->subdir != NULL)

@@ -76,6 +76,8 @@ struct mount {
 	 * every time. */
 	double attr_timeout_s;
 	bool sync_dio; /* do not use FUSE_CAP_ASYNC_DIO */
+	/* -o window: the default window has a path (ops/earlier.h). */
+	bool shows_window;
 	/* The mount runs on a host that is not a node of the cluster
 	 * (remotemount.h). */
 	bool remote;

@@ -6,8 +6,6 @@
 
 #include "client/lib/session.h"
 
-#define OPEN_FOR_EXEC 0x20 /* the kernel's flag for execve(2) */
-
 static enum rfs_err ask(struct mount *mount, struct raftfs *fs, uint64_t ino,
 			int wanted, uint64_t *version)
 {
@@ -107,7 +105,7 @@ enum rfs_err remotemount_open(struct mount *mount, struct raftfs *fs,
 		wanted |= R_OK;
 	if ((flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC))
 		wanted |= W_OK;
-	if (flags & OPEN_FOR_EXEC)
+	if (flags & REMOTEMOUNT_OPEN_FOR_EXEC)
 		wanted = X_OK;
 	if (cache_allows(&mount->cache, fs, ino, wanted, version))
 		return RFS_ERR_OK;

@@ -313,7 +313,7 @@ _raftfs_mount() {
 	-o)
 		[[ $cur != *,* ]] || before=${cur%,*},
 		mapfile -t COMPREPLY < <(compgen -P "$before" -W 'fast lease nolease nosuspend
-			commit= cache= timeout= attr_timeout= sync_dio exclusive
+			commit= cache= timeout= attr_timeout= sync_dio window exclusive
 			hard soft session=
 			subdir= inotify remount ro noatime _netdev' -- "${cur##*,}")
 		[[ ${COMPREPLY[*]} != *= ]] || compopt -o nospace

@@ -10,6 +10,7 @@
 #include "client/mount/base/caller.h"
 #include "client/mount/base/dir_locks.h"
 #include "client/mount/base/fuse_compat.h"
+#include "client/mount/ops/earlier.h"
 #include "common/pastino.h"
 
 /* No inode of the present has this bit. */
@@ -45,6 +46,8 @@ enum rfs_err dentries_find(struct mount *mount, struct raftfs *fs,
 {
 	enum rfs_err err;
 
+	if (earlier_limits_names(mount, parent))
+		return earlier_look_up(fs, parent, name, attr);
 	if (!deleg_lookup(&mount->deleg, fs, parent, name, attr, &err))
 		err = cache_lookup(&mount->cache, fs, parent, name, attr);
 	else if (err == RFS_ERR_NOENT)

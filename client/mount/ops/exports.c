@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "client/mount/ops/earlier.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
 #include "common/pastino.h"
@@ -10,8 +11,11 @@
 static enum rfs_err find_self(struct mount *mount, struct raftfs *fs,
 			      uint64_t ino, struct raftfs_attr *attr)
 {
-	enum rfs_err err = mount_getattr(mount, fs, ino, attr);
+	enum rfs_err err = earlier_check_handle(mount, fs, ino);
 
+	if (err != RFS_ERR_OK)
+		return err;
+	err = mount_getattr(mount, fs, ino, attr);
 	if (err == RFS_ERR_STALE && mount->remote) {
 		err = remotemount_fetch_ticket(fs, ino);
 		if (err == RFS_ERR_OK)

@@ -6,6 +6,7 @@
 
 #include "client/mount/base/old_opens.h"
 #include "client/mount/base/subdir.h"
+#include "client/mount/ops/earlier.h"
 #include "client/mount/ops/holder_waits.h"
 #include "common/pastino.h"
 
@@ -36,6 +37,8 @@ static enum page_cache_state tell(struct mount *mount, struct raftfs *fs,
 	}
 	atime_show(&mount->atime, &shown);
 	raftfs_attr_stat(&shown, st);
+	if (earlier_disarm(mount, attr->ino, st))
+		*timeout_s = 0;
 	if (mount->leases.is_enabled && S_ISDIR(attr->mode))
 		st->st_blksize = LISTING_BYTES;
 	/* Each read(2) costs a round trip. cp and cat take this size. */
@@ -193,6 +196,8 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 		     fi != NULL ? PAGE_CACHE_BY_DESCRIPTOR : PAGE_CACHE_BY_NAME,
 		     &told.st, &told.timeout_s);
 
+	if (fi == NULL)
+		earlier_show_mode(mount, attr, &told.st);
 	if (state == PAGE_CACHE_GROWN || has_foreign_pages ||
 	    (state == PAGE_CACHE_OLD && fi != NULL))
 		send_after_drop(mount, attr, &told);

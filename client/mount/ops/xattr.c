@@ -15,6 +15,7 @@
 
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
+#include "client/mount/ops/earlier.h"
 #include "client/mount/base/mountstate.h"
 #include "common/os/mounts.h"
 
@@ -238,6 +239,8 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 		err = cache_getxattr(&mount->cache, &fs, ino, name, value,
 				     bytes, &got);
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount, ino))
+		err = RFS_ERR_NODATA;
+	if (err == RFS_ERR_OK && earlier_hides_xattr(ino, name, bytes, got))
 		err = RFS_ERR_NODATA;
 	if (err != RFS_ERR_OK)
 		mount_reply(req, "getxattr", ino, orphans_look_again(err));

@@ -48,6 +48,7 @@ static const struct fuse_opt option_table[] = {
 	{"nolease", offsetof(struct options, lease), -1},
 	{"nosuspend", offsetof(struct options, nosuspend), 1},
 	{"inotify", offsetof(struct options, inotify), 1},
+	{"window", offsetof(struct options, window), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
 	{"fsname=%s", offsetof(struct options, fsname), 0},
 	FUSE_OPT_KEY("fsname=", FUSE_OPT_KEY_OPT),
@@ -151,6 +152,8 @@ static void usage(FILE *out)
 		"other\n"
 		"  -o inotify          raise inotify events for changes made "
 		"elsewhere\n"
+		"  -o window           show the default window below "
+		".raftfs/at\n"
 		"  -o remount          change ro, noatime and the like while "
 		"mounted;\n"
 		"                      alone, it revives a stopped mount\n"
@@ -362,7 +365,7 @@ void options_list_settings(const struct options *options, bool all,
 	if (all || options->subdir != NULL)
 		snprintf(subdir, sizeof(subdir), "subdir=%.1000s,",
 			 options->subdir != NULL ? options->subdir : "/");
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s%s%s",
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s%s%s%s",
 		 commit, timeout, session, cache, attr_timeout, subdir,
 		 options->hard > 0	    ? "hard,"
 		 : all || options->hard < 0 ? "soft,"
@@ -374,6 +377,7 @@ void options_list_settings(const struct options *options, bool all,
 		 options->nosuspend ? "nosuspend," : "",
 		 options->sync_dio ? "sync_dio," : "",
 		 options->inotify ? "inotify," : "",
+		 options->window ? "window," : "",
 		 options->others != NULL ? options->others : "");
 }
 

@@ -40,6 +40,7 @@ struct options {
 	int debug;
 	int inotify;
 	int sync_dio;
+	int window;
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
 	int hard;  /* 1: hard; -1: soft; 0: neither was given */
 	int fast;  /* -o fast turns `lease` and `commit` on by default */

@@ -7,7 +7,7 @@
 . tests/system/lib/enroll.sh
 
 needs_fuse
-empty_world 4
+empty_world 5
 alice() { setpriv --reuid 1001 --regid 1001 --groups 2000 "$@"; }
 bob() { setpriv --reuid 1002 --regid 1002 --groups 2000 "$@"; }
 cli=("$B/raftfs" -s "$W/n1/run/files.sock")
@@ -35,10 +35,11 @@ as_node 1 init && grep -q 'up to 24 hours' "$W/said1" &&
 	on 1 snapshot window --json | jq -e '.default and .window_ns == 86400e9' >/dev/null
 ok "init turns the default window on, and says so" $?
 m=$W/plain
-mount_at 1 "$W/n1/run/files.sock" plain rw && mount_at 1 "$W/n1/run/files.sock" fast fast &&
-	mount_at 1 "$W/n1/run/files.sock" cached attr_timeout=60s &&
-	mount_client 2 trusted fast --squash none && mount_client 3 squashed rw &&
-	mount_client 4 kiosk rw --squash all --anon-uid 1002 --anon-gid 2000 || exit 1
+mount_at 1 "$W/n1/run/files.sock" plain window,suid,dev && mount_at 1 "$W/n1/run/files.sock" fast window,fast,suid,dev &&
+	mount_at 1 "$W/n1/run/files.sock" cached window,attr_timeout=60s,suid,dev &&
+	mount_at 1 "$W/n1/run/files.sock" usual rw &&
+	mount_client 2 trusted window,fast,suid,dev --squash none && mount_client 3 squashed window &&
+	mount_client 4 kiosk window,dev --squash all --anon-uid 1002 --anon-gid 2000 || exit 1
 
 mkdir -m 1777 "$m/tmp" && install -d -g 2000 -m 770 "$m/team" "$m/closed" &&
 	alice sh -ec "umask 022; cd '$m'
@@ -100,6 +101,50 @@ ok "history names no deleted file of another user" $?
 on 1 snapshot create open >/dev/null && echo later >"$m/tmp/stays" &&
 	prints public bob cat "$m/.raftfs/snapshots/open/tmp/stays"
 ok "a snapshot keeps its rules" $?
+refuses 'No such file' cat "$W/usual/.raftfs/at/$at/tmp/gone" && refuses 'No such file' ls "$W/usual/.raftfs/snapshots/$point" &&
+	prints public cat "$W/usual/.raftfs/snapshots/open/tmp/stays" &&
+	prints secret alice "${cli[@]}" cat --at "$at" /tmp/gone 2>/dev/null
+ok "without the option, the window and its undo points have no path" $?
+
+# --- programs and devices
+mkdir "$m/bin" && install -m 6755 /usr/bin/id "$m/bin/id" && install /bin/cat "$m/bin/cat" && install /bin/cat "$m/bin/nscat" &&
+	setcap cap_net_raw+ep "$m/bin/cat" && setcap -n 1002 cap_net_raw+ep "$m/bin/nscat" && mknod -m 666 "$m/bin/zero" c 1 5 &&
+	on 1 snapshot create armed >/dev/null || exit 1
+gives_rights() { # directory; prints those that Bob gets
+	[ "$(bob "$1/id" -u) $(bob "$1/id" -g)" = '1002 1002' ] || echo ids
+	bob "$1/cat" /proc/self/status | grep -q '^CapEff:.0*$' || echo capability
+	! bob head -c 1 "$1/zero" &>/dev/null || echo device
+}
+describe() { (cd "$1" && stat -c '%n %A %t:%T' -- * && find . -perm -6000 && getcap -n -- *); } # directory
+for name in plain fast cached trusted; do
+	past=$W/$name/.raftfs/snapshots/armed/bin
+	prints 'ids capability device' gives_rights "$W/$name/bin" && diff <(describe "$m/bin") <(describe "$past") &&
+		prints '' gives_rights "$past" && denied bob "$past/nscat" /dev/null &&
+		bob bash -c "exec 3<'$past/id' && stat -L /dev/fd/3 >/dev/null && exec /dev/fd/3 -u" | grep -qx 1002
+	ok "on the $name mount, a snapshot shows set-id bits, capabilities and devices, but gives no rights" $?
+done
+head -c 1 "$W/kiosk/bin/zero" >/dev/null && ! head -c 1 "$W/kiosk/.raftfs/snapshots/armed/bin/zero" &>/dev/null
+ok "nor does a device on a mount whose kernel checks no modes" $?
+cp -a "$m/.raftfs/snapshots/armed/bin" "$m/copied" && diff <(describe "$m/bin") <(describe "$m/copied") &&
+	on 1 snapshot remove armed
+ok "cp -a copies them" $?
+
+# --- a later client; a fast mount has not yet sent the removal
+join_late() { on 5 join --replace 10.77.7.1 "$1" >/dev/null; } # token
+watched() { on 5 watch --since 1 --no-wait / 2>/dev/null | sed 's/^[^ ]* //'; }
+mkdir -p "$W/fast/share/sub" && echo secret | tee "$W/fast/share/sub/early" >"$W/fast/share/kept" && sync "$W/fast" &&
+	early=$(mark) && touch "$W/fast/share/sub/"{1..20} && rm "$W/fast/share/sub/"* &&
+	join_late "$(on 1 client add -q late /share --squash none)" && on 1 rm /share/kept &&
+	refuses 'admitted after' on 5 cat --at "$early" /sub/early && on 5 history / >"$W/out" && ! grep early "$W/out" &&
+	prints 'remove /kept' watched && on 5 undelete /kept >/dev/null && prints secret on 5 cat /kept
+ok "a client sees the past only from its admission on" $?
+since=$(mark) && on 1 rm /share/kept && join_late "$(on 1 rekey -q late)" &&
+	prints secret on 5 cat --at "$since" /kept 2>/dev/null && watched | grep -q kept &&
+	refuses 'admitted after' on 5 cat --at "$early" /sub/early
+ok "a rekey is no new admission" $?
+on 1 client remove late >/dev/null && join_late "$(on 1 client add -q late /share --squash none)" &&
+	refuses 'admitted after' on 5 cat --at "$since" /kept && prints '' watched
+ok "a client that is removed and added again is new" $?
 
 # --- status, backups
 sleep 1
@@ -122,6 +167,9 @@ mkdir "$W/fast/keys" && echo secret >"$W/fast/keys/key" && sync "$W/fast/keys/ke
 	first=$(date -u -d "@${ns:0:-9}.${ns: -9}" +%FT%T.%NZ) && on 1 ls --at "$first" /keys >"$W/out" 2>/dev/null &&
 	[ ! -s "$W/out" ] && on 1 snapshot window --json | jq -e .default >/dev/null
 ok "forget empties the window, which begins after the removal on a fast mount" $?
+refuses 'journal begins' on 1 watch --since 1 --no-wait / && ! grep -aqs gone "$W"/n1/data/storaged/journal* &&
+	[ -d "$W/n1/data/storaged" ]
+ok "it empties the journal of watch, also on the disk" $?
 for word in 'snapshot open' "undo point $point" backups log disks; do
 	grep -q "^  $word: " "$W/forgot"
 	ok "forget names what is left: ${word%% .*}" $?
@@ -135,5 +183,6 @@ on 1 snapshot list --undo | grep -o '\.undo-[-0-9]*' | xargs "${cli[@]}" snapsho
 ok "the forgotten data goes, without a further change" $?
 
 at=$(mark) && on 1 snapshot window 2d >/dev/null && later=$(mark) &&
-	denied bob cat "$m/.raftfs/at/$at/tmp/stays" && prints later bob cat "$m/.raftfs/at/$later/tmp/stays"
-ok "an administrator's window opens only its own times" $?
+	denied bob cat "$m/.raftfs/at/$at/tmp/stays" && prints later bob cat "$W/usual/.raftfs/at/$later/tmp/stays" &&
+	refuses 'No such file' cat "$W/usual/.raftfs/at/$at/tmp/stays"
+ok "an administrator's window opens only its own times, and gives them a path" $?

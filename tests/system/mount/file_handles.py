@@ -200,6 +200,13 @@ def snapshots() -> None:
     raftfs('snapshot', 'create', 'first')
     forget(here)
     assert is_stale(here, file)
+    # The default window keeps the tree of a removed snapshot, but has no path.
+    raftfs('snapshot', 'window', 'default')
+    raftfs('snapshot', 'create', 'second')
+    file = handle_of(f'{here}/.raftfs/snapshots/second/{own}/file')
+    raftfs('snapshot', 'remove', 'second')
+    assert is_stale(there, file)
+    raftfs('snapshot', 'window', 'off')
 
 
 def save() -> None:

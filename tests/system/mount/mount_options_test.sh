@@ -106,7 +106,7 @@ mount -o remount,rw,noexec "$M" && touch "$M/yes" && shows noexec && shows nosui
 	mount -o remount,exec "$M" && ! shows noexec
 ok "remount changes the flags that are named, and keeps the others" $?
 not_promised attr_timeout "the option is on already" "remount refuses attr_timeout"
-for option in commit=5 timeout=1s cache=1MiB attr_timeout=1 inotify dirsync max_read=4096; do
+for option in commit=5 timeout=1s cache=1MiB attr_timeout=1 inotify window dirsync max_read=4096; do
 	refuses "${option%=*}.* cannot be set while mounted" mount -o "remount,$option" "$M"
 	ok "remount refuses $option" $?
 done
