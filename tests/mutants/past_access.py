@@ -1,9 +1,11 @@
-"""Rule V20: who may read the default window."""
+"""Rules V20, X10, X11 and W2: who may read the past."""
 
 ACCESS = 'storaged/core/snapshot/past_access.c'
 PAST = 'storaged/core/snapshot/past.c'
+FILTER = 'storaged/core/journal/journal_filter.c'
+ADMITTED = 'storaged/auth/admitted.c'
 
-MUTANTS = {
+BY_TEST = {
     'past-owner-then': (ACCESS, 'return then->uid == who->uid &&', 'return'),
     'past-owner-now': (ACCESS, 'now.inode.uid == who->uid;', 'true;'),
     'past-only-directories': (ACCESS, '!inode_is(then, INODE_TYPE_DIR) ||', ''),
@@ -21,4 +23,18 @@ MUTANTS = {
                   'past_access_allow(past, &(struct command_user){.uid = 0},'),
 }
 
-ASKED = {name: 'storaged/core/snapshot/past_access_test' for name in MUTANTS}
+BY_SIMULATOR = {
+    'past-any-reader': (ACCESS, 'return who->uid != 0 && past->is_private;', 'return who->uid == 1 && past->is_private;'),
+    'past-all-private': (PAST, 'return !is_snapshot && history_was', 'return is_snapshot || history_was'),
+    'past-has-path': ('storaged/server/snapshot_dirs.c', '? RFS_ERR_PERM', '? RFS_ERR_OK'),
+    'past-before-admission': (ACCESS, 'past->moment.index < admitted_index', 'admitted_index == UINT64_MAX'),
+    'past-early-versions': ('storaged/server/past_versions.c', 'remote_admitted_index(request, a->kv)', '0'),
+    'past-same-section': (ADMITTED, 'writer_u32le(&w, client->anon_uid);', ''),
+    'past-early-watch': ('storaged/notify/watches.c', 'return index ? journal_position(index, 0) : 0;', 'return index * 0;'),
+    'past-watch-now': (FILTER, 'if (!is_listable(sight, path))', 'if (!is_listable(sight, path) && false)'),
+    'past-watch-forgets': ('storaged/core/journal/journal_write.c', 'journal_forget(a->journal);', '(void)a;'),
+}
+
+MUTANTS = BY_TEST | BY_SIMULATOR
+ASKED = {name: 'storaged/core/snapshot/past_access_test' if name in BY_TEST else ['--scenario', 'past']
+         for name in MUTANTS}

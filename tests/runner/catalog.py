@@ -155,6 +155,7 @@ SIMULATIONS = {
     "sectors": ("--scenario sectors", 4, 16),
     "cache": ("--scenario cache", 6, 24),
     "owners": ("--scenario owners", 6, 24),
+    "past": ("--scenario past --minutes 2", 4, 24),
     "thin": ("--scenario thin", 2, 8),
     "standby": ("--scenario standby", 10, 60),
     "failover": ("--scenario failover", 4, 16),

@@ -30,6 +30,7 @@ BY_ARGUMENTS = '''
     /raftfs-sim --scenario sectors --seeds 4
     /raftfs-sim --scenario cache --seeds 6
     /raftfs-sim --scenario owners --seeds 6
+    /raftfs-sim --scenario past --minutes 2 --seeds 4
     /raftfs-sim --scenario thin --seeds 2
     /raftfs-sim --scenario standby --seeds 10
     /raftfs-sim --scenario failover --seeds 4

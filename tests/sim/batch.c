@@ -45,6 +45,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_THIN] = "thin",
 	[SCENARIO_FAILOVER] = "failover",
 	[SCENARIO_STANDBY] = "standby",
+	[SCENARIO_PAST] = "past",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -240,6 +241,13 @@ static bool is_due_of_owners(const struct batch *batch, uint32_t row)
 	       row >= COVER_OWNER_TAKES && row <= COVER_OWNER_RELEASES;
 }
 
+/* Nor is `past`. */
+static bool is_due_of_past(const struct batch *batch, uint32_t row)
+{
+	return batch->scenario == SCENARIO_PAST && batch->started >= 4 &&
+	       row >= COVER_PAST_SHOWN && row <= COVER_PAST_WATCHED;
+}
+
 static bool is_due_of_roles(const struct batch *batch, uint32_t row)
 {
 	return batch->options.has_roles && batch->scenario < 0 &&
@@ -287,6 +295,7 @@ static bool sum_up(const struct batch *batch)
 				   is_due_of_objects(batch, row) ||
 				   is_due_of_copies(batch, row) ||
 				   is_due_of_cache(batch, row) ||
+				   is_due_of_past(batch, row) ||
 				   is_due_of_roles(batch, row) ||
 				   is_due_of_keepers(batch, row) ||
 				   is_due_of_owners(batch, row))) {

@@ -19,7 +19,7 @@ static const char usage_text[] =
 	"scenarios: mixed calm idle crashes partitions clocks disks changes "
 	"hostile beyond-rho figure-8 forget founders timeline links rates\n"
 	"with the real storaged: files locks delegations leases objects "
-	"copies cache owners failover thin standby\n"
+	"copies cache owners failover thin standby past\n"
 	"with --roles: files objects copies images\n"
 	"A seed fixes everything: same seed and options, same run.\n";
 

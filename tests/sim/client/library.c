@@ -936,6 +936,7 @@ struct library *library_new(struct world *world,
 {
 	const struct port_options port = {.name = options->name,
 					  .spared = options->spared,
+					  .uid = options->uid,
 					  .remote = options->remote};
 	struct library *library = calloc(1, sizeof(*library));
 

@@ -21,6 +21,7 @@ struct library_options {
 	const char *name; /* borrowed for the library's life */
 	/* true if no fault freezes this client or cuts it off */
 	bool spared;
+	uint32_t uid;	    /* of a client on a node */
 	bool remote;	    /* true for a client on a host that is no node */
 	int64_t timeout_ns; /* the time limit of each call */
 	/* The largest age of data that reads may return; 0 for linearizable
@@ -116,7 +117,7 @@ struct library {
 	uint32_t crash_count;
 };
 
-/* Makes a simulated client process that runs as root. Never returns NULL.
+/* Makes a simulated client process. Never returns NULL.
  * port_kill() ends the process. */
 struct library *library_new(struct world *world,
 			    const struct library_options *options);

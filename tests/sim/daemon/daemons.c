@@ -9,6 +9,7 @@
 #include "storaged/handouts.h"
 #include "storaged/loop.h"
 #include "storaged/server/serve.h"
+#include "storaged/wiring.h"
 #include "tests/sim/daemon/node_roles.h"
 #include "tests/sim/daemon/phases.h"
 #include "tests/sim/daemon/port.h"
@@ -40,7 +41,8 @@ static void draw_config(struct world *world, struct config *config)
 	const struct config_limit ample = {1u << 30, 1u << 30};
 
 	describe_nodes(world, config);
-	config->client_count = world->options.scenario == SCENARIO_LEASES;
+	config->client_count = world->options.scenario == SCENARIO_LEASES ||
+			       world->options.scenario == SCENARIO_PAST;
 	config->clients[0] = (struct config_client){
 		.name = "remote",
 		.key = {0xff},
@@ -305,4 +307,24 @@ void daemons_restart(struct node *node, int64_t after_ns)
 				      after_ns};
 	world_trace(node->world, node->id, "storaged is told to stop");
 	task_post(daemon->task, 0, try_to_stop, stopping);
+}
+
+void daemons_reload_clients(struct world *world)
+{
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		const struct daemon *daemon = &world->daemons->nodes[i];
+		struct storaged *s = daemon->storaged;
+
+		if (s == NULL)
+			continue;
+		struct task *before = task_enter(daemon->task);
+
+		s->config.client_count = world->daemons->config.client_count;
+		memcpy(s->config.clients, world->daemons->config.clients,
+		       sizeof(s->config.clients));
+		roll_init(&s->roll, &s->config, s->state);
+		wiring_follow_clients(s);
+		task_wake(daemon->task);
+		task_enter(before);
+	}
 }

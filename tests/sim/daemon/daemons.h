@@ -109,4 +109,8 @@ void daemons_cut_power(struct node *node);
  */
 void daemons_restart(struct node *node, int64_t after_ns);
 
+/* Gives each running storaged the client sections of daemons->config, as a
+ * reload does. */
+void daemons_reload_clients(struct world *world);
+
 #endif

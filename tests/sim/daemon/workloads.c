@@ -13,6 +13,7 @@
 #include "tests/sim/daemon/standby.h"
 #include "tests/sim/daemon/thin.h"
 #include "tests/sim/files/fsload.h"
+#include "tests/sim/files/fspast.h"
 #include "tests/sim/client/lock_workload.h"
 
 /* Plain clients against the model of files. */
@@ -91,6 +92,12 @@ static const struct workload *const failover[WORKLOADS_MAX + 1] = {
 	NULL,
 };
 
+/* Users and a remote client read earlier trees. */
+static const struct workload *const past[WORKLOADS_MAX + 1] = {
+	&fspast_workload,
+	NULL,
+};
+
 const struct workload *const *workloads_of(enum sim_scenario scenario)
 {
 	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS ||
@@ -116,6 +123,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return standby;
 	if (scenario == SCENARIO_FAILOVER)
 		return failover;
+	if (scenario == SCENARIO_PAST)
+		return past;
 	CHECK(scenario == SCENARIO_DELEGATIONS);
 	return delegations;
 }

@@ -19,6 +19,10 @@
 	X(FILE_COMPACTIONS, "files compacted amid faults", false)              \
 	X(WINDOW_THINNED, "entries that thinned the default window", false)    \
 	X(WINDOW_SHORTENED, "entries that cut off its oldest part", false)     \
+	X(PAST_SHOWN, "files of the default window that were shown", false)    \
+	X(PAST_HIDDEN, "such that the present rights hid", false)              \
+	X(PAST_TOO_EARLY, "trees hidden from a client admitted later", false)  \
+	X(PAST_WATCHED, "changes in watches checked for their rights", false)  \
 	X(OBJECT_CHUNKS, "chunks found in the object store", false)            \
 	X(OBJECTS_ABANDONED, "uploads of objects abandoned", false)            \
 	X(OBJECTS_DELETED, "deletions of objects checked", false)              \
