@@ -31,8 +31,8 @@ mark() {
 		on 1 snapshot remove mark && date -u -d "@${ns:0:-9}.${ns: -9}" +%FT%T.%NZ
 }
 
-as_node 1 init && grep -q 'up to 24 hours' "$W/said1" &&
-	on 1 snapshot window --json | jq -e '.default and .window_ns == 86400e9' >/dev/null
+as_node 1 init && grep -q 'A window keeps' "$W/said1" &&
+	on 1 snapshot window --json | jq -e '.default and .window_ns == 7 * 86400e9' >/dev/null
 ok "init turns the default window on, and says so" $?
 m=$W/plain
 mount_at 1 "$W/n1/run/files.sock" plain window,suid,dev && mount_at 1 "$W/n1/run/files.sock" fast window,fast,suid,dev &&
