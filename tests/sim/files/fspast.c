@@ -518,7 +518,7 @@ static void list_versions(struct past_run *run)
 
 static bool precedes(const struct past_run *run, uint64_t index, uint32_t mark)
 {
-	return mark > 0 && index <= run->marks[mark].index;
+	return index <= run->marks[mark].index;
 }
 
 static void check_change(struct past_run *run,
