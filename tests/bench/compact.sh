@@ -40,7 +40,7 @@ reads() {
 }
 
 for work in $WORKS; do
-	cluster up --nodes 3
+	cluster up --nodes 3 --no-window
 	mkdir "$D/mnt"
 	"$B/raftfs-mount" "$D/n1/run/files.sock" "$D/mnt"
 	live=$(files "$work" "$D/mnt/work" "$MIB")

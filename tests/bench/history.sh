@@ -35,7 +35,7 @@ measure() { # name uid path
 mkdir "$D"
 mount -t tmpfs -o size=16g,mode=755 day "$D"
 trap 'cluster down; umount "$D"; rmdir "$D"' EXIT
-cluster up --nodes 1
+cluster up --nodes 1 --no-window
 cp "$B/raftfs" "$D"
 "$B/tests/bench/dayload" "$D" "$FILES" "$MOMENTS" $OWNER
 for row in tree:/ dir:/tree/0/0/0 deleted:/tree/old file:/tree/0/0/0/0 log:/tree/log; do

@@ -74,7 +74,7 @@ rebuild() {
 
 many_files() {
 	local files=0 million=0 made before start rates=()
-	cluster up --nodes 1
+	cluster up --nodes 1 --no-window
 	cluster down
 	echo "raft { log_bytes_max = ${LOG_MAX:-0} }" >>"$D/n1/raftfs.conf"
 	cluster up --nodes 1

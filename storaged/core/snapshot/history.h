@@ -15,8 +15,8 @@
  * log, so that every node decides the same (F4).
  *
  * A cluster has a "default window" until an administrator sets another. That
- * window also loses moments when a node asks for it, because it must not take
- * room that writers need (V13).
+ * window also loses moments when a node asks for it, because room is short
+ * (give_way.h).
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H
 #define RAFTFS_STORAGED_CORE_SNAPSHOT_HISTORY_H

@@ -9,7 +9,7 @@ empty_world 3
 has_default() { on "$1" snapshot window --json | jq -e .default >/dev/null; } # N
 has_none() { [ "$(on "$1" snapshot window)" = 'no window' ]; } # N
 
-as_node 1 init --no-window && ! grep -q '24 hours' "$W/said1" && has_none 1 && as_node 1 init && has_none 1 &&
+as_node 1 init --no-window && ! grep -q 'for a week' "$W/said1" && has_none 1 && as_node 1 init && has_none 1 &&
 	on 1 status --json | jq -e 'has("window_reach_ns") and .window_reach_ns == null' >/dev/null
 ok "--no-window leaves the window off, and so does a later init" $?
 on 1 snapshot forget | grep -q 'has no window' && has_none 1
@@ -24,8 +24,8 @@ interrupt() { # N
 	adopt "$1"
 	grep -q 'not on yet' "$W/out" || ! cat "$W/out"
 }
-interrupt 2 && crash 2 && as_node 2 init && grep -q '24 hours' "$W/said2" && has_default 2
+interrupt 2 && crash 2 && as_node 2 init && grep -q 'for a week' "$W/said2" && has_default 2
 ok "the repetition of an interrupted init turns the window on" $?
-interrupt 3 && wait_until 30 on 3 snapshot window 7d >/dev/null && as_node 3 init && ! grep -q '24 hours' "$W/said3" &&
+interrupt 3 && wait_until 30 on 3 snapshot window 7d >/dev/null && as_node 3 init && ! grep -q 'for a week' "$W/said3" &&
 	on 3 snapshot window | grep -q '^window of 7d'
 ok "it keeps a window that an administrator has set meanwhile" $?
