@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # A bucket that refuses every upload still frees the objects of removed files,
 # and keeps a checkpoint from which the other files can be recovered. Uploads
-# that are not confirmed do not fill a bucket.
+# that are not confirmed do not fill a bucket. The default window gives way to a
+# full bucket, but not to a refused key.
 # shellcheck source=tests/real/objects/files.sh
 . "$(dirname "$0")/files.sh"
 # shellcheck source=tests/system/lib/enroll.sh
@@ -68,3 +69,35 @@ ok "unconfirmed data and checkpoints keep their names, and the fault stays" $?
 rm "$W/full.unconfirmed"
 wait_until 60 is_cold 1 && holds 1 /unconfirmed 500000 && objects 1 checkpoint >/dev/null
 ok "both go on when the store confirms them" $?
+
+use_key() { # access secret
+	stop 1
+	printf 'aws_access_key_id = %s\naws_secret_access_key = %s\n' "$@" >"$W/credentials"
+	start 1
+	wait_until 30 serving 1
+}
+fails_with() { [[ $(objects_field 1 fault) == *"$1"* ]]; }
+has_past() { rfs 1 stat --at "$past" /past; }
+lacks_past() { ! has_past; }
+says_shortened() { [[ $(rfs 1 status) == *"shortened "*bucket* ]]; }
+keeps_window() { has_past && ! says_shortened; }
+# SeaweedFS answers InternalError at its quota, so the relay stands in for it.
+fill_bucket() {
+	local quota='{"quota": 1, "size": 1, "quotatype": "hard"}'
+	[ "$SERVER" = minio ] || { touch "$W/full" && return; }
+	in_hub curl -sSf --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 --user "$ACCESS_KEY:$SECRET_KEY" \
+		-H "x-amz-content-sha256: $(printf %s "$quota" | sha256sum | head -c 64)" -X PUT -d "$quota" \
+		"$ENDPOINT/minio/admin/v3/set-bucket-quota?bucket=$BUCKET"
+}
+rfs 1 snapshot window default >/dev/null && upload 1 /past $BYTES >/dev/null && sleep 2 &&
+	past=$(date -u +%FT%TZ) && sleep 2 && rfs 1 rm /past &&
+	use_key "$ACCESS_KEY" wrong-secret && put_file 1 /new $BYTES &&
+	wait_until 20 fails_with SignatureDoesNotMatch && keeps_for 5 keeps_window
+ok "a wrong key costs the default window nothing" $?
+if [ "$SERVER" = seaweedfs ]; then
+	use_key read-only-key "$SECRET_KEY" && wait_until 20 fails_with AccessDenied && keeps_for 5 keeps_window
+	ok "nor does a read-only key" $?
+fi
+fill_bucket && use_key "$ACCESS_KEY" "$SECRET_KEY" && wait_until 20 fails_with QuotaExceeded &&
+	wait_until 30 says_shortened && wait_until 20 lacks_past
+ok "a full bucket makes the window shorter" $?

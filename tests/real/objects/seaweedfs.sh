@@ -8,7 +8,9 @@ WEED_PORTS=$((10000 + $$ % 2500 * 8))
 prepare_server() {
 	cat >"$W/store/s3.json" <<-EOF
 		{"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
-		  "credentials": [{"accessKey": "$ACCESS_KEY", "secretKey": "$SECRET_KEY"}]}]}
+		  "credentials": [{"accessKey": "$ACCESS_KEY", "secretKey": "$SECRET_KEY"}]},
+		 {"name": "reader", "actions": ["Read", "List"],
+		  "credentials": [{"accessKey": "read-only-key", "secretKey": "$SECRET_KEY"}]}]}
 	EOF
 	# A bucket starts with seven volumes otherwise.
 	printf '[master.volume_growth]\ncopy_1 = 1\n' >"$W/store/master.toml"
