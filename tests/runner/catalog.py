@@ -384,6 +384,7 @@ def soaks() -> Iterator[Job]:
               seconds=300)
     for name, arguments, seconds in (("soak", "soak", 750), ("soak-witness", "soak WITNESS=1", 750),
                                      ("soak-thin-witness", "soak WITNESS_MBIT=10", 1500),
+                                     ("soak-objects", "soak OBJECTS=1", 800),
                                      ("soak-chunk-disk", "soak CHUNK_DISK=1", 750), ("soak-asan", "soak-asan", 1100)):
         yield Job(f"new-{name}", CAMPAIGN, "alone", make(f'{arguments} SEED="$FIRST_SEED" MINUTES=10'),
                   seconds=seconds, new_seeds=1)

@@ -110,14 +110,15 @@ $B/tests/real/guests/rounds: $B/tests/real/guests/rounds.o
 
 # Real programs under faults: docs/internals/HACKING.md.
 .PHONY: soak
-soak: deps-soak
+soak: deps-soak $(if $(filter-out 0,$(OBJECTS)),objects-server)
 	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
 	@$(MAKE) --no-print-directory -j2 $B/tests/system/programs/sickdisk $B/wallclock.so
 	@B=$B bash tests/real/soak/run.sh $(if $(FROM),--programs '$(FROM)') \
 		--seeds $(if $(filter file,$(origin SEED)),$(VERSION_SEED),$(SEED)) --minutes $(MINUTES) \
 		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)' \
 		$(if $(filter-out 0,$(WITNESS)),--witness) --witness-mbit $(or $(WITNESS_MBIT),0) \
-		$(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk) $(if $(filter 0,$(WINDOW)),--no-window)
+		$(if $(filter-out 0,$(CHUNK_DISK)),--chunk-disk) $(if $(filter 0,$(WINDOW)),--no-window) \
+		$(if $(filter-out 0,$(OBJECTS)),--objects)
 
 .PHONY: soak-asan
 soak-asan:

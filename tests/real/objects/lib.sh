@@ -25,7 +25,9 @@
 declare -F world >/dev/null || . "$(dirname "${BASH_SOURCE[0]}")/../../system/lib/lib.sh"
 
 STORE=100
-ENDPOINT=http://10.77.7.$STORE:8333
+STORE_IP=10.77.7.$STORE
+HUB=/run/netns/$NS-hub
+ENDPOINT=http://$STORE_IP:8333
 BUCKET=raftfs-test
 PREFIX=cluster
 ACCESS_KEY=test-access-key
@@ -36,10 +38,11 @@ store_pid=
 # shellcheck source=tests/real/objects/server.sh
 . tests/real/objects/server.sh
 # Each defines prepare_server, run_server (it does not return) and end_server.
+# The server listens on $STORE_IP in the network namespace $HUB.
 # shellcheck source=tests/real/objects/seaweedfs.sh
 . "tests/real/objects/$SERVER.sh"
 
-in_hub() { nsenter --net="/run/netns/$NS-hub" "$@"; }
+in_hub() { nsenter --net="$HUB" "$@"; }
 
 s3_curl() { # path curl-options...
 	in_hub curl -sSf --noproxy '*' --max-time 60 --aws-sigv4 aws:amz:us-east-1:s3 \

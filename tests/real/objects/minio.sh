@@ -7,8 +7,8 @@ relay_pid=
 
 prepare_server() {
 	mkdir "$W/store/data"
-	nsenter --net="/run/netns/$NS-hub" python3 -B tests/real/objects/tls_relay.py \
-		"10.77.7.$STORE" 8443 8333 "$W/store/tls.crt" "$W/store/tls.key" &
+	nsenter --net="$HUB" python3 -B tests/real/objects/tls_relay.py \
+		"$STORE_IP" 8443 8333 "$W/store/tls.crt" "$W/store/tls.key" &
 	relay_pid=$!
 }
 
@@ -17,8 +17,8 @@ prepare_server() {
 run_server() {
 	HOME=$W/store MINIO_ROOT_USER=$ACCESS_KEY MINIO_ROOT_PASSWORD=$SECRET_KEY \
 		MINIO_UPDATE=off MINIO_CALLHOME_ENABLE=off MINIO_BROWSER=off MINIO_CI_CD=on \
-		exec nsenter --net="/run/netns/$NS-hub" "$minio" server --quiet \
-		--address "10.77.7.$STORE:8333" "$W/store/data"
+		exec nsenter --net="$HUB" "$minio" server --quiet \
+		--address "$STORE_IP:8333" "$W/store/data"
 }
 
 end_server() {

@@ -31,13 +31,13 @@ write_ceph_conf() {
 		osd_crush_chooseleaf_type = 0
 		bluestore_block_size = 40G
 		rgw_data = $W/store
-		rgw_frontends = beast endpoint=10.77.7.$STORE:8333 ssl_endpoint=10.77.7.$STORE:8443 $tls
+		rgw_frontends = beast endpoint=$STORE_IP:8333 ssl_endpoint=$STORE_IP:8443 $tls
 		rgw_thread_pool_size = 32
 	EOF
 }
 
 start_ceph() { # program args...
-	nsenter --net="/run/netns/$NS-hub" "$@" -f &
+	nsenter --net="$HUB" "$@" -f &
 	ceph_pids+=($!)
 }
 
@@ -53,7 +53,7 @@ prepare_server() {
 			--access-key="$ACCESS_KEY" --secret="$SECRET_KEY" >/dev/null
 }
 
-run_server() { exec nsenter --net="/run/netns/$NS-hub" radosgw -f; }
+run_server() { exec nsenter --net="$HUB" radosgw -f; }
 
 end_server() {
 	[ ${#ceph_pids[@]} -gt 0 ] || return 0

@@ -19,13 +19,13 @@ prepare_server() {
 run_server() {
 	local p=$WEED_PORTS
 	end_server
-	cd "$W/store" && exec nsenter --net="/run/netns/$NS-hub" "$weed" server -dir=. \
+	cd "$W/store" && exec nsenter --net="$HUB" "$weed" server -dir=. \
 		-ip=127.0.0.1 -master.telemetry=false -master.peers=none \
 		-master.volumeSizeLimitMB="${VOLUME_MB:-64}" -volume.max=1000 \
 		-master.port=$p -master.port.grpc=$((p + 1)) \
 		-volume.port=$((p + 2)) -volume.port.grpc=$((p + 3)) \
 		-filer.port=$((p + 4)) -filer.port.grpc=$((p + 5)) \
-		-s3 -s3.config=s3.json -s3.ip.bind="10.77.7.$STORE" -s3.port.iceberg=0 \
+		-s3 -s3.config=s3.json -s3.ip.bind="$STORE_IP" -s3.port.iceberg=0 \
 		-s3.port.https=8443 -s3.cert.file=tls.crt -s3.key.file=tls.key \
 		-s3.port.grpc=$((p + 6)) -s3.localSocket="/tmp/seaweedfs-s3-$((p + 7)).sock"
 }

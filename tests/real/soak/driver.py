@@ -1,8 +1,10 @@
 """One seed of the soak: places the judges, starts the faults, and gives the results."""
 import argparse
 import collections
+import dataclasses
 import functools
 import itertools
+import json
 import random
 import threading
 import time
@@ -33,7 +35,7 @@ class Driver:
         self.seed = seed
         self.timeline = Timeline()
         self.lab = Lab(Programs(settings.programs, settings.sickdisk, settings.wall_shim), directory, self.timeline,
-                       seed, Layout(settings.witness, settings.chunk_disk, settings.witness_mbit))
+                       seed, Layout(settings.witness, settings.chunk_disk, settings.witness_mbit, settings.objects))
         self.threads: list[threading.Thread] = []
         self.strikes: list[Strike] = []
         self.failures: list[str] = []
@@ -148,9 +150,20 @@ class Driver:
             raise Failure(f"the data nodes have different files: {different[:4]}")
         self.timeline.say(f"the witness has no file data, and each data node has all {len(sums[0])} files")
 
+    def verify_store(self) -> None:
+        """The seed has tested the store only if data has left the disks and come back."""
+        self.timeline.say(self.lab.insist("objects", "on", "--wait").splitlines()[-1])
+        nodes = json.loads(self.lab.insist("objects", "status", "--json"))["nodes"]
+        for word in "evicted", "downloaded":
+            if not (count := sum(node["objects"][f"{word}_bytes"] for node in nodes)):
+                raise Failure(f"no node has {word} any data since its last start")
+            self.timeline.say(f"  the nodes have {word} {count >> 20} MiB since their last start")
+
     def restore(self) -> None:
+        """The new cluster has no store, so the backup itself must have all data."""
         self.timeline.say("the last backup is restored onto new disks")
-        lab = Lab(self.lab.programs, self.lab.dir / "restored", self.timeline, self.seed, self.lab.layout, 1)
+        layout = dataclasses.replace(self.lab.layout, has_store=False)
+        lab = Lab(self.lab.programs, self.lab.dir / "restored", self.timeline, self.seed, layout, 1)
         self.backups.restore_into(lab)
         self.failures += [crash for node in lab.nodes for crash in node.crashes()]
 
@@ -176,7 +189,9 @@ class Driver:
 
     def play(self) -> list[bool]:
         """Returns a result for each judge, and one for the cluster."""
-        if not self.settings.no_window:
+        if self.settings.no_window:
+            self.lab.insist("snapshot", "window", "off")
+        else:
             self.lab.turn_window_on()
         old_tree.plant(self.lab)
         for volume in self.volumes:
@@ -209,6 +224,10 @@ class Driver:
         if self.lab.layout.has_witness:
             self.spawn(self.verify_roles)
             self.threads[-1].join()
+        if self.lab.store:
+            self.spawn(self.verify_store)
+            self.threads[-1].join()
+            self.lab.store.terminate()
         self.spawn(self.restore)
         self.threads[-1].join()
         return self.report()

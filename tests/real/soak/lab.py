@@ -50,6 +50,7 @@ DISK_SIZE, WITNESS_DISK_SIZE = "8G", "1G"  # sparse
 DISK_OPTIONS = "nobarrier,noinit_itable"
 # No reserve or buffer of a node is larger. The queues between its daemons have this size without an option.
 BUFFER_BYTES_MAX = RESERVE_BYTES = 64 * MIB
+STORE_CACHE_BYTES = 4 * MIB  # far less than the judges' data, so that nodes evict it and read it back
 OPTIONS = f"""
 log {{ level = info }}
 raft {{
@@ -77,6 +78,7 @@ class Layout:
     has_witness: bool  # the last node
     has_chunk_disks: bool
     witness_mbit: int = 0  # of its link, in each direction; 0: no limit
+    has_store: bool = False  # file data moves to an S3 server
 
 
 def switch_stopped(processes: Callable[[], list[Process]], on: bool) -> None:
@@ -354,11 +356,13 @@ class Lab:
         Command("nft", "add table ip soak; add set ip soak cut { type mark; };"
                 "add chain ip soak out { type filter hook output priority 0; };"
                 "add rule ip soak out ct mark @cut drop").must_succeed()
+        self.store: Command | None = None
+        options = OPTIONS + (self.start_store() if layout.has_store else "")
         self.raftfs("cluster", "up", "--nodes", len(NODES), "--base-port", self.base_port,
                     *(("--witnesses", 1) if layout.has_witness else ())).must_succeed()
         self.raftfs("cluster", "down").must_succeed()
         for node in self.nodes:
-            node.conf.write_text(node.conf.read_text() + OPTIONS)
+            node.conf.write_text(node.conf.read_text() + options)
             if layout.has_chunk_disks:
                 node.move_chunks()
             Command("nft", f"insert rule ip soak out ct state new meta skgid {node.gid}",
@@ -370,6 +374,19 @@ class Lab:
         for node in self.nodes:
             timeline.wait(f"{node.name} to serve", node.is_whole_voter)
             node.machine.prove_running(node.processes())
+        if layout.has_store:
+            self.insist("objects", "on")
+
+    def start_store(self) -> str:
+        """Returns the section for raftfs.conf."""
+        conf, log = self.dir / "objects.conf", self.dir / "store.log"
+        # Linux shares the processors among sessions, and the server must not use the share of the judges.
+        self.store = store = Command("bash", Path(__file__).resolve().with_name("store.sh"), self.dir, log=log,
+                                     start_new_session=True)
+        self.timeline.wait("the S3 server to start", lambda: conf.exists() or store.ended())
+        if store.ended():
+            raise RuntimeError(f"the S3 server does not start: {store.output()[-1000:]}")
+        return f"objects {{\n{conf.read_text()}cache = {STORE_CACHE_BYTES}\n}}\n"
 
     def switch_shaped(self, on: bool) -> None:
         if not on:

@@ -50,7 +50,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--witness", action="store_true", help="n3 is a witness")
     parser.add_argument("--witness-mbit", type=int, default=0, help="the same, behind a link of this rate")
     parser.add_argument("--chunk-disk", action="store_true", help="each node has a second disk, for chunk_dir")
-    parser.add_argument("--no-window", action="store_true", help="do not turn on the default window")
+    parser.add_argument("--objects", action="store_true", help="file data moves to a real S3 server")
+    parser.add_argument("--no-window", action="store_true", help="turn the default window off")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     settings = parser.parse_args()
     if not (settings.programs / "raftfs-mount").exists():
@@ -60,6 +61,9 @@ def parse_arguments() -> argparse.Namespace:
     settings.witness |= settings.witness_mbit > 0
     if not settings.chunk_disk:
         settings.faults = [name for name in settings.faults if name != "chunk-disk-death"]
+    if settings.objects:
+        # This fault writes until the disks refuse data. With a store, they evict data instead.
+        settings.faults = [name for name in settings.faults if name != "disks-full"]
     if settings.jobs < 1:
         parser.error("--jobs must be 1 or more")
     if settings.inside and os.getpid() != 1:
