@@ -17,13 +17,14 @@
 #define OP(name)   DISTRIBUTED_FS__FILE_OP__OP_##name
 #define ATTR(name) DISTRIBUTED_FS__ATTR_MASK__ATTR_##name
 
-#define NAMES	   2u
-#define MARKS_MAX  1024u
-#define RECENT	   12u /* most questions are about so many of the last marks */
-#define FIRST_UID  1001u
-#define USERS	   2u
-#define FOREVER_NS (3600 * NS_PER_SEC) /* no change is left with an open end   \
-					*/
+#define NAMES	  2u
+#define MARKS_MAX 1024u
+#define RECENT	  12u /* most questions are about so many of the last marks */
+#define FIRST_UID 1001u
+#define USERS	  2u
+#define FOREVER_NS                                                             \
+	(3600 * NS_PER_SEC) /* no change is left with an open end              \
+			     */
 #define READS	 04u
 #define SEARCHES 01u
 
