@@ -6,12 +6,14 @@
 #include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "client/lib/endpoints.h"
 #include "client/tree/handle.h"
 #include "client/lib/failure_text.h"
+#include "client/lib/session.h"
 #include "common/os/clock.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
@@ -300,4 +302,18 @@ int cli_fail_handle(const char *path, enum rfs_err err)
 	fputc('\n', stderr);
 	funlockfile(stderr);
 	return CLI_FAILED;
+}
+
+char *cli_word_on_node(struct raftfs *fs, const char *path)
+{
+	const char *top = session_export_path(fs);
+	char *whole;
+
+	CHECK(asprintf(&whole, "%s%s%s", strcmp(top, "/") != 0 ? top : "",
+		       path[0] != '/' ? "/" : "", path) >= 0);
+	char *word = quote_name(whole);
+
+	CHECK(word != NULL);
+	free(whole);
+	return word;
 }

@@ -128,4 +128,8 @@ int cli_fail_handle(const char *path, enum rfs_err err);
 void cli_attr_json(struct json *json, const char *key, const char *name,
 		   const struct raftfs_attr *attr);
 
+/* Returns `path` as root on a node has to type it: quoted, and with the
+ * directory of a remote client before it. The caller frees the result. */
+char *cli_word_on_node(struct raftfs *fs, const char *path);
+
 #endif

@@ -90,8 +90,9 @@ static enum rfs_err error_of_put(const char *reason)
  * of Ceph, MinIO, Garage, versitygw and others for a lack of room. */
 static bool says_full(const char *reason)
 {
-	static const char *const words[] = {"HTTP 507", "quota", "StorageFull",
-					    "NoSpace", "cap exceeded"};
+	static const char *const words[] = {
+		"HTTP 507",	    "QuotaExceeded",	   "quota exceeded",
+		"quota is reached", "NoSpaceLeftOnDevice", "cap exceeded"};
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
 		if (strcasestr(reason, words[i]) != NULL)

@@ -330,9 +330,14 @@ static int give_top_to_user(const struct cluster *cluster)
  * finishes that, but leaves alone what an administrator has set since. */
 static int mark_if_new(const struct cluster *cluster, const char *mark)
 {
-	for (size_t i = 0; i < cluster->count; i++)
-		if (access(cluster->configs[i].data_dir, F_OK) == 0)
+	char log[CONFIG_PATH_MAX + 8];
+
+	for (size_t i = 0; i < cluster->count; i++) {
+		snprintf(log, sizeof(log), "%s/raftd",
+			 cluster->configs[i].data_dir);
+		if (access(log, F_OK) == 0)
 			return CLI_OK;
+	}
 	const int fd = open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 
 	return fd >= 0 && close(fd) == 0 ? CLI_OK : cli_fail_errno(mark);

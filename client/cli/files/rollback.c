@@ -59,9 +59,10 @@ struct note {
 	uint64_t twin; /* earlier: the present inode that stands for it */
 	struct rollback_ways ways;   /* earlier: to the names of a directory */
 	enum rollback_rights rights; /* earlier: of a directory */
-	bool is_twin;		     /* the rest is for present inodes */
-	bool is_inside;		     /* all its names are to be replaced */
-	bool is_overwritten;	     /* by this restore */
+	bool has_leftover; /* earlier: a present file stays in the directory */
+	bool is_twin;	   /* the rest is for present inodes */
+	bool is_inside;	   /* all its names are to be replaced */
+	bool is_overwritten; /* by this restore */
 	unsigned int pass;
 	uint32_t blocked_names; /* in that pass */
 	bool lacks_quota;	/* a directory, which is to get these limits */
@@ -156,6 +157,14 @@ static bool is_first_report(struct rollback *r, const char *path)
 	return true;
 }
 
+/* The caller has the lock. */
+static void note_leftover(struct rollback *r, const struct walk_item *item)
+{
+	while ((item = item->parent) != NULL)
+		if (handle_is_open(&item->from))
+			edit_note(r, item->from.attr.ino)->has_leftover = true;
+}
+
 static bool is_failure(struct walk *walk, const struct walk_item *item,
 		       enum rfs_err err)
 {
@@ -174,6 +183,8 @@ static bool is_failure(struct walk *walk, const struct walk_item *item,
 	pthread_mutex_lock(&r->lock);
 	if (err == RFS_ERR_DQUOT)
 		note_blocked(r, item);
+	else if (handle_is_open(&item->to))
+		note_leftover(r, item);
 	const bool is_reported =
 		err != RFS_ERR_DQUOT && is_first_report(r, item->to_path);
 
@@ -206,11 +217,11 @@ static enum rfs_err restore_owner(const struct raftfs_attr *then,
 }
 
 /* A second undelete leaves a file alone, so root needs other commands. */
-static void report_owner(const char *path, const struct raftfs_attr *then)
+static void report_owner(struct raftfs *fs, const char *path,
+			 const struct raftfs_attr *then)
 {
-	char *word = quote_name(path);
+	char *word = cli_word_on_node(fs, path);
 
-	CHECK(word != NULL);
 	fprintf(stderr,
 		"raftfs: an owner or group is not restored; as root on a node: "
 		"raftfs chown %" PRIu32 ":%" PRIu32 " %s",
@@ -257,7 +268,7 @@ static enum rfs_err restore_attributes(struct rollback *r,
 	if (want.uid != now->attr.uid || want.gid != now->attr.gid) {
 		flockfile(stderr);
 		if (is_undelete)
-			report_owner(item->to_path, &then->attr);
+			report_owner(now->fs, item->to_path, &then->attr);
 		else
 			r->lacks_rights = true;
 		funlockfile(stderr);
@@ -595,9 +606,17 @@ static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
 
 	if (err == RFS_ERR_OK)
 		err = item->to.ops->refresh(&item->to);
-	if (err != RFS_ERR_OK || is_unchanged(item) ||
-	    read_note(r, item->from.attr.ino).rights == ROLLBACK_RIGHTS_KEPT)
+	if (err != RFS_ERR_OK || is_unchanged(item))
 		return err;
+	const struct note note = read_note(r, item->from.attr.ino);
+	const bool would_uncover =
+		note.has_leftover && (note.rights == ROLLBACK_RIGHTS_OPENED ||
+				      note.rights == ROLLBACK_RIGHTS_CLOSED);
+
+	if (would_uncover && !r->only_counts)
+		gates_say_kept(item->to_path, note.ways.then);
+	if (would_uncover || note.rights == ROLLBACK_RIGHTS_KEPT)
+		return RFS_ERR_OK;
 	err = rollback_guard_leave(&r->guard, item);
 	r->dirs_changed += err == RFS_ERR_OK;
 	if (err != RFS_ERR_OK || only_tells(r, "change", item))

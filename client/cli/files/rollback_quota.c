@@ -4,8 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <stdlib.h>
 
-#include "common/output/quote.h"
+#include "client/cli/cli.h"
 
 /* The limit of a quota that only keeps the arriving files out of an outer one.
  * After an interruption, the next restore recognizes it. */
@@ -75,11 +76,14 @@ enum rfs_err rollback_quota_end(struct raftfs *fs, const char *path,
 
 	if (!is_forbidden(err))
 		return handle_error_of_cluster(err);
+	char *word = cli_word_on_node(fs, path);
+
 	flockfile(stderr);
-	fputs("raftfs: a quota is not restored; as root on a node: raftfs "
-	      "quota set ",
-	      stderr);
-	quote_print(stderr, path);
+	fprintf(stderr,
+		"raftfs: a quota is not restored; as root on a node: raftfs "
+		"quota set %s",
+		word);
+	free(word);
 	if (due->bytes_max > 0)
 		fprintf(stderr, " bytes=%" PRIu64, due->bytes_max);
 	if (due->files_max > 0)

@@ -100,7 +100,7 @@ static enum rollback_rights choose_rights(const struct rollback_reach *reach,
 	if (opens && (!may_open(reach, item) || reach_find_lost(&move) != NULL))
 		return ROLLBACK_RIGHTS_KEPT;
 	if (!reach_is_wider(present, saved, REACH_LOOK, caller_uid))
-		return ROLLBACK_RIGHTS_LAST;
+		return opens ? ROLLBACK_RIGHTS_OPENED : ROLLBACK_RIGHTS_LAST;
 	return opens ? ROLLBACK_RIGHTS_CLOSED : ROLLBACK_RIGHTS_FIRST;
 }
 

@@ -44,6 +44,9 @@ struct rollback_reach {
 /* What the restore does with the permissions of a directory. */
 enum rollback_rights {
 	ROLLBACK_RIGHTS_LAST, /* it sets the saved ones after the names */
+	/* The same, and these admit further users. So it sets them only if no
+	 * newer file has stayed. */
+	ROLLBACK_RIGHTS_OPENED,
 	/* The directory admits users whom the saved permissions keep out. So it
 	 * gets those before its names. */
 	ROLLBACK_RIGHTS_FIRST,

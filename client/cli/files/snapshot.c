@@ -350,6 +350,7 @@ static int parse_length(const char *text, int64_t *window_ns)
 				 "snapshot window: %s: write min for "
 				 "minutes, or give months in days",
 				 text);
+	*window_ns = 0;
 	if (strcasecmp(text, "off") != 0 &&
 	    !value_duration(text, 0, VALUE_DURATION_MAX_NS, window_ns))
 		return cli_usage("snapshot",

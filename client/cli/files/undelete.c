@@ -12,6 +12,7 @@
 #include "client/lib/snapshot.h"
 #include "client/lib/when.h"
 #include "common/os/clock.h"
+#include "common/output/quote.h"
 #include "common/output/show.h"
 
 static int explain_absence(struct cli *cli, const char *path)
@@ -103,11 +104,17 @@ static void report_left_out(const struct undelete_tree *tree,
 			"raftfs: left out, because more users could reach them "
 			"than before: %" PRIu64 "\n",
 			choice->exposed_count);
-	if (choice->taken_count > 0)
+	if (choice->taken_count > 0) {
+		char *example = undelete_tree_path(choice->taken);
+
 		fprintf(stderr,
 			"raftfs: left out, because other files have their "
-			"names now: %" PRIu64 "\n",
+			"names now: %" PRIu64 ", such as ",
 			choice->taken_count);
+		quote_print(stderr, example);
+		fputc('\n', stderr);
+		free(example);
+	}
 	if (choice->others_count > 0)
 		fprintf(stderr,
 			"raftfs: left out, because they belong to other users: "

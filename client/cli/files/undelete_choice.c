@@ -24,6 +24,8 @@ struct chooser {
 	/* The same if work is ignored, and only a long pause ends a deletion.
 	 */
 	int64_t widest_stamp_ns;
+	/* A name from before the deletion, which another file has now. */
+	const struct undelete_name *earlier_taken;
 };
 
 static bool was_deleted(const struct undelete_name *name)
@@ -298,8 +300,11 @@ static void judge(struct chooser *c, struct undelete_name *name)
 	if (!is_in_deletion(c, name)) {
 		if (kind == KIND_ORDINARY && name->now.ino == 0)
 			count_left_out(c, name);
+		else if (kind == KIND_ORDINARY && is_taken(name))
+			c->earlier_taken = name;
 	} else if (is_taken(name)) {
 		choice->taken_count++;
+		choice->taken = name;
 	} else if (is_of_other_user(c, name)) {
 		choice->others_count += name->now.ino == 0;
 	} else {
@@ -378,16 +383,31 @@ static int by_inode(const void *a, const void *b)
 	return left != right ? (left > right) - (left < right) : by_age(a, b);
 }
 
-/* All names get the last version, or link to the file if it exists. */
-static void join_links(struct undelete_name *const *names, size_t count)
+/* A link to a file that has changed since would bring back another version, and
+ * might show that version to further users. */
+static bool is_as_deleted(struct raftfs *fs, const struct raftfs_attr *then)
+{
+	struct raftfs_attr now;
+
+	return raftfs_getattr(fs, pastino_own(then->ino), &now) == RFS_ERR_OK &&
+	       now.size == then->size && now.mtime_ns == then->mtime_ns &&
+	       now.mode == then->mode && now.uid == then->uid &&
+	       now.gid == then->gid;
+}
+
+/* All names get the last version, or link to the file if it exists unchanged.
+ */
+static void join_links(struct raftfs *fs, struct undelete_name *const *names,
+		       size_t count)
 {
 	struct raftfs_attr last = names[0]->then.attr;
-	uint64_t twin = 0;
+	uint64_t twin = names[0]->then.inode_exists && is_as_deleted(fs, &last)
+				? pastino_own(last.ino)
+				: 0;
 
 	last.nlink = (uint32_t)count;
 	for (size_t i = 0; i < count && twin == 0; i++)
-		twin = names[i]->then.inode_exists ? pastino_own(last.ino)
-						   : names[i]->now.ino;
+		twin = names[i]->now.ino;
 	for (size_t i = 0; i < count; i++) {
 		names[i]->then.attr = last;
 		names[i]->twin = twin;
@@ -412,7 +432,7 @@ static void find_links(const struct undelete_tree *tree)
 		while (end < count &&
 		       pastino_own(names[end]->then.attr.ino) == ino)
 			end++;
-		join_links(&names[first], end - first);
+		join_links(tree->cli->fs, &names[first], end - first);
 	}
 	free(names);
 }
@@ -487,7 +507,7 @@ static void find_first(struct chooser *c)
 enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 				  struct undelete_tree *tree)
 {
-	struct chooser c = {choice, tree, INT64_MAX, INT64_MAX};
+	struct chooser c = {choice, tree, INT64_MAX, INT64_MAX, NULL};
 	struct undelete_name *name;
 
 	if (choice->since_ns == 0)
@@ -498,6 +518,13 @@ enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 	for (name = tree->root; name != NULL; name = name->next)
 		if (was_deleted(name) && kind_of(&c, name) == KIND_JOURNAL)
 			judge_journal(&c, name);
+	/* A name that is taken begins no deletion, but explains an empty
+	 * choice. */
+	if (choice->chosen_count + choice->taken_count == 0 &&
+	    c.earlier_taken != NULL) {
+		choice->taken_count = 1;
+		choice->taken = c.earlier_taken;
+	}
 	find_first(&c);
 	for (name = tree->root; name != NULL; name = name->next)
 		if (name->is_chosen && S_ISDIR(name->then.attr.mode))

@@ -39,6 +39,7 @@ struct undelete_choice {
 	/* The number of deleted names that are not restored, because another
 	 * file has that name now. */
 	uint64_t taken_count;
+	const struct undelete_name *taken; /* one of those */
 	/* The number of names that stay deleted because they were removed
 	 * before the chosen deletion. */
 	uint64_t earlier_count;

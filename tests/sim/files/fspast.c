@@ -22,11 +22,10 @@
 #define RECENT	  12u /* most questions are about so many of the last marks */
 #define FIRST_UID 1001u
 #define USERS	  2u
-#define FOREVER_NS                                                             \
-	(3600 * NS_PER_SEC) /* no change is left with an open end              \
-			     */
-#define READS	 04u
-#define SEARCHES 01u
+/* No change is left with an open end. */
+#define FOREVER_NS (3600 * NS_PER_SEC)
+#define READS	   04u
+#define SEARCHES   01u
 
 static const char *const names[NAMES] = {"a", "b"};
 

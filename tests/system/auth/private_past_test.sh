@@ -134,7 +134,7 @@ join_late() { on 5 join --replace 10.77.7.1 "$1" >/dev/null; } # token
 watched() { on 5 watch --since 1 --no-wait / 2>/dev/null | sed 's/^[^ ]* //'; }
 mkdir -p "$W/fast/share/sub" && echo secret | tee "$W/fast/share/sub/early" >"$W/fast/share/kept" && sync "$W/fast" &&
 	early=$(mark) && touch "$W/fast/share/sub/"{1..20} && rm "$W/fast/share/sub/"* &&
-	join_late "$(on 1 client add -q late /share --squash none)" && on 1 rm /share/kept &&
+	join_late "$(on 1 client add -q late /share --squash none)" && mark >/dev/null && on 1 rm /share/kept &&
 	refuses 'admitted after' on 5 cat --at "$early" /sub/early && on 5 history / >"$W/out" && ! grep early "$W/out" &&
 	prints 'remove /kept' watched && on 5 undelete /kept >/dev/null && prints secret on 5 cat /kept
 ok "a client sees the past only from its admission on" $?

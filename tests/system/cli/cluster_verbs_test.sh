@@ -14,11 +14,13 @@ orphan_daemons() { # node
 	pids=$(processes "$1") && cluster pause "$1" && kill -KILL "$(supervisor "$1")"
 }
 
-cluster up --nodes 1 --base-port $((30000 + $$ % 60 * 30)) &&
+mkdir -p "$W/c/n1/data" && cluster up --nodes 1 --base-port $((30000 + $$ % 60 * 30)) &&
 	echo text | "$B/raftfs" -d "$W/c" put - /file || exit 1
 window_is() { "$B/raftfs" -d "$1" snapshot window | grep -q "^$2"; } # directory pattern
 window_is "$W/c" 'window of 7d' && "$B/raftfs" -d "$W/c" snapshot window off >/dev/null && cluster up && window_is "$W/c" no
 ok "up turns the default window on, but only in a new cluster" $?
+! "$B/raftfs" -d "$W/c" snapshot window default off 2>/dev/null && window_is "$W/c" no
+ok "the default window needs a real length" $?
 "$B/raftfs" cluster up --no-window --nodes 1 --dir "$W/bare" --base-port $((32000 + $$ % 60 * 10)) >/dev/null && window_is "$W/bare" no
 ok "and not with --no-window" $?
 "$B/raftfs" cluster down --dir "$W/bare" >/dev/null

@@ -65,7 +65,17 @@ as 2001 "$W/raftfs" -s "$SOCKET" snapshot restore saved /mine/f &>/dev/null
 [ "$(rights mine/f)" = 2001:2001:600 ]
 ok "a user who cannot restore a group does not give its rights to another" $?
 
-r snapshot remove saved || exit 1
+install -d -o 1001 -g 1001 left && install -d -m 700 private && mkdir -p public taken/d && echo old | tee private/f >taken/d/f &&
+	ln private/f public/f && r snapshot create second >/dev/null || exit 1
+chmod 700 left && echo secret >left/new && ends 1 'would open it wider' as 1001 "$W/raftfs" -s "$SOCKET" snapshot restore second /left &&
+	is_hidden left/new
+ok "a directory is not opened over a file that the restore has skipped" $?
+rm public/f && echo secret >private/f && ends 0 '' undelete public/f && outwait_kernel && [ "$(<public/f)" = old ]
+ok "a hard link to a file that has changed since comes back as a copy" $?
+rm -r taken/d && touch taken/d && ends 0 'such as /taken/d' undelete taken
+ok "undelete names the file that has taken the name of a deleted directory" $?
+
+r snapshot remove saved second || exit 1
 for n in "${!orders[@]}"; do
 	status=0
 	for uid in ${orders[n]}; do

@@ -57,20 +57,20 @@ volumes() { RAFTFS_SOCKET=$W/n1/run/files.sock "$B/tests/system/programs/volumes
 use_bytes 30 && wait_until 30 serving &&
 	wait_until 30 volumes create private-db bytes=100000 && wait_until 30 volumes create private-scratch &&
 	head -c 90000 /dev/urandom | rfs 1 put - /volumes/private-db/data/private-file &&
-	rfs 1 mkdir /private-dir && rfs 1 quota set /private-dir files=10 && rfs 1 quota set user=nobody bytes=5000 &&
+	rfs 1 mkdir /private-dir && rfs 1 quota set /private-dir files=10 && rfs 1 quota set user=games bytes=5000 &&
 	rfs 1 snapshot create private-snapshot >/dev/null || exit
 ino=$(rfs 1 quota list --json /volumes/private-db/data | jq '.[0].ino')
 is_served() { wait_until 10 has_series 1 "${1/\{/\{node=\"n1\"}"; }
 for_each is_served "quota_used_bytes{,kind=\"volume\",id=\"$ino\"} 90000" 'volumes{} 2' 'snapshots{} 1' \
 	'quotas_nearly_full{,kind="volume"} 1' 'quota_limit_files{,kind="directory",id="[0-9]*"} 10' \
-	"quota_limit_bytes{,kind=\"user\",id=\"$(id -u nobody)\"} 5000"
+	"quota_limit_bytes{,kind=\"user\",id=\"$(id -u games)\"} 5000"
 ok "volumes, directories and users have metrics" $?
 
 mkdir "$W/my private backups" && rfs 1 backup schedule --root-disk "$W/my private backups" >/dev/null 2>&1 &&
 	rm -r "$W/my private backups" && fails_as 1 'private backups' rfs 1 backup schedule run &&
 	wait_until 30 status_says 1 'private backups failed' &&
 	wait_until 30 page_has '.tree.volumes == 2 and any(.history[]; .code == "BACKUP_FAILING")' &&
-	{ get 1 page.json && get 1 metrics; } >"$W/public" && ! grep -E "private|nobody|$W" "$W/public"
+	{ get 1 page.json && get 1 metrics; } >"$W/public" && ! grep -E "private|games|$W" "$W/public"
 ok "without a login, no file, volume, snapshot, user or backup directory is named" $?
 
 rfs 1 snapshot schedule monthly=2 yearly=1 >/dev/null 2>&1 &&
