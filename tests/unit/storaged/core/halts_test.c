@@ -21,6 +21,7 @@
 #include "tests/unit/storaged/testcatalog.h"
 
 #define SEEDS	    24u
+#define SEEDS_MAX   240u
 #define STEPS	    1200u
 #define CHECK_STEPS 100u
 #define IDLE_MAX    2000u /* entries that all deferred work may take */
@@ -301,8 +302,15 @@ static void no_sequence_stops_a_node_or_leaks(void **state)
 	(void)state;
 	for (seed = first; seed < first + count; seed++)
 		play(&counts);
+	const bool is_whole = !one && count >= SEEDS;
+
+	/* These waits are rare, and each new op changes all sequences. */
+	for (; is_whole && seed <= SEEDS_MAX &&
+	       (counts.remap_waits == 0 || counts.room_waits == 0);
+	     seed++)
+		play(&counts);
 	seed = 0;
-	if (one || count < SEEDS)
+	if (!is_whole)
 		return;
 	for (uint32_t op = 0; op < MIXED_OPS; op++) {
 		const struct command command = mixed_command((uint8_t)op);
