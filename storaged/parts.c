@@ -741,6 +741,7 @@ static bool make_server(struct storaged *s)
 		.read_barrier = s->read_barrier,
 		.submit = s->submit,
 	};
+	s->foreign.rt = &s->rt;
 	s->foreign.state = s->state;
 	s->foreign.read_barrier = s->read_barrier;
 	s->foreign.admitted = serve_admitted;

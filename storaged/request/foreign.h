@@ -8,9 +8,11 @@
 #include "storaged/core/machine.h"
 #include "storaged/core/session/landmarks.h"
 #include "storaged/request/request.h"
+#include "storaged/runtime.h"
 
 struct foreign {
-	/* The owner sets these three before the first call. */
+	/* The owner sets these four before the first call. */
+	const struct runtime *rt;
 	struct state *state;
 	struct read_barrier *read_barrier;
 	void (*admitted)(struct request *request);

@@ -26,9 +26,13 @@ OF_OLD_NODE = {
     'old-node-serves': ('client/lib/node_release.c', 'err = ask_unnamed_node(channel, call);',
                         'err = true ? RFS_ERR_OK : ask_unnamed_node(channel, call);'),
 }
+OF_NEW_LEADER = {
+    'm10-inherited-refuses': ('storaged/request/foreign.c', 'latest.term >= term', 'latest.term >= 0 * term'),
+}
 
-MUTANTS = OF_NODE | OF_CLIENT | OF_OLD_CLIENT | OF_OLD_NODE
+MUTANTS = OF_NODE | OF_CLIENT | OF_OLD_CLIENT | OF_OLD_NODE | OF_NEW_LEADER
 ASKED = dict.fromkeys(OF_NODE, 'storaged/core/session/landmarks_test')
 ASKED |= dict.fromkeys(OF_CLIENT, 'client/lib/core/belonging_test')
 ASKED |= dict.fromkeys(OF_OLD_CLIENT, 'storaged/request/identity_test')
 ASKED |= dict.fromkeys(OF_OLD_NODE, 'client/lib/node_release_test')
+ASKED |= dict.fromkeys(OF_NEW_LEADER, ['--scenario', 'files'])
