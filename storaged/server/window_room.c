@@ -54,6 +54,7 @@ static enum give_way_writer writer_of(const struct window_room *room)
 static void judge(struct window_room *room, struct kv *kv,
 		  const struct meta *meta)
 {
+	const bool was_worth = give_way_is_worth(room->facts.whole_bytes);
 	struct give_way_facts facts =
 		window_facts_gather(&room->facts, kv, meta, writer_of(room));
 	const bool was_shorter = room->way.step == GIVE_WAY_SHORTER;
@@ -64,8 +65,13 @@ static void judge(struct window_room *room, struct kv *kv,
 	if (lasts(room->emptied_raw_ns) && thinning_is_last(kv, meta))
 		facts.has_past = false;
 	room->way = give_way_choose(&facts);
-	room->has_past = facts.has_undo_point ||
-			 give_way_is_worth(room->facts.whole_bytes);
+	const bool is_worth = give_way_is_worth(room->facts.whole_bytes);
+
+	if (was_worth &&
+	    (!is_worth || room->since_ns != meta->history.since_ns))
+		room->lost_raw_ns = clock_raw_ns() + FREEING_NS;
+	room->since_ns = meta->history.since_ns;
+	room->has_past = facts.has_undo_point || is_worth;
 	room->is_clearing = history_is_clearing(kv, meta);
 	if (room->way.step == GIVE_WAY_SHORTER && !was_shorter)
 		room->patient_raw_ns = clock_raw_ns() + PATIENT_NS;
@@ -268,6 +274,11 @@ bool window_room_make(struct window_room *room,
 	room->need = *need;
 	advance(room);
 	return room->way.step == GIVE_WAY_UNDO_POINTS && !room->is_clearing;
+}
+
+bool window_room_is_freeing(const struct window_room *room)
+{
+	return room->way.frees_room || lasts(room->lost_raw_ns);
 }
 
 /* A cache slows its writers by itself. */

@@ -31,6 +31,7 @@ struct window_room {
 	struct give_way way; /* the last decision */
 	bool has_past;	     /* there was enough to be worth a writer's wait */
 	bool is_clearing;    /* ended past states still had records */
+	int64_t since_ns;    /* of struct meta_history */
 	bool is_submitting;
 
 	/* The search for past states that a coarser window can drop. */
@@ -53,6 +54,7 @@ struct window_room {
 	int64_t giving_raw_ns;	/* past states are dropped for a disk */
 	/* much space of dropped past states is being freed */
 	int64_t freeing_raw_ns;
+	int64_t lost_raw_ns; /* some node has just taken much from the window */
 	int64_t resting_raw_ns; /* no new search begins */
 	int64_t old_raw_ns;	/* no new search of the old states begins */
 	/* The search may go on although the window must get shorter. */
@@ -73,12 +75,10 @@ void window_room_stop(struct window_room *room);
 bool window_room_make(struct window_room *room,
 		      const struct window_room_need *need);
 
-/* Returns true if, by the last decision, the past frees room on a disk that is
- * short. */
-static inline bool window_room_is_freeing(const struct window_room *room)
-{
-	return room->way.frees_room;
-}
+/* Returns true if the past frees room on a disk that is short, by the last
+ * decision. It is also true just after another node has made the window give
+ * way, because that room is yet to arrive. */
+bool window_room_is_freeing(const struct window_room *room);
 
 /* Returns true if the cluster had a past that could free room on some disk. */
 static inline bool window_room_has_past(const struct window_room *room)

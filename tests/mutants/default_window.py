@@ -18,16 +18,21 @@ BY_TEST = {
     'v14-version': (THINNING, '!is_shared(kv, key, &n->moment, &n->older)', 'undo_is_newer(key, &n->older)'),
 }
 
-BY_SIMULATOR = {
-    'v13-fifth': (GIVE_WAY, 'free_bytes > disk->total_bytes / AMPLE_SHARE', 'free_bytes > disk->total_bytes / 4'),
+BY_TABLE = {
     'v13-margin': (GIVE_WAY, '(!is_ample || facts->writer != GIVE_WAY_NO_WRITER)',
                    'facts->writer != GIVE_WAY_NO_WRITER'),
+    'v13-witness': (GIVE_WAY, 'may_end && disk->holds_data &&', 'may_end &&'),
+}
+
+BY_SIMULATOR = {
+    'v13-fifth': (GIVE_WAY, 'free_bytes > disk->total_bytes / AMPLE_SHARE', 'free_bytes > disk->total_bytes / 4'),
     'v13-waits': ('storaged/server/undo_room.c', 'if (awaits_reports(room) || lasts(room->hoping_raw_ns))',
                   'if (awaits_reports(room) && false)'),
     'v13-first': (GIVE_WAY, 'return MIN(wanted.step, GIVE_WAY_SHORTER);', 'return wanted.step;'),
     'v13-limit': (GIVE_WAY, 'facts->limit_bytes > 0 &&', 'false &&'),
 }
 
-MUTANTS = BY_TEST | BY_SIMULATOR
-ASKED = {name: 'storaged/core/snapshot/thinning_test' if name in BY_TEST else ['--scenario', 'files']
-         for name in MUTANTS}
+MUTANTS = BY_TEST | BY_TABLE | BY_SIMULATOR
+ASKED = dict.fromkeys(BY_TEST, 'storaged/core/snapshot/thinning_test')
+ASKED |= dict.fromkeys(BY_TABLE, 'storaged/core/snapshot/give_way_test')
+ASKED |= dict.fromkeys(BY_SIMULATOR, ['--scenario', 'files'])
