@@ -31,7 +31,7 @@ OF_NEW_LEADER = {
 }
 
 MUTANTS = OF_NODE | OF_CLIENT | OF_OLD_CLIENT | OF_OLD_NODE | OF_NEW_LEADER
-ASKED = dict.fromkeys(OF_NODE, 'storaged/core/session/landmarks_test')
+ASKED: dict[str, str | list[str]] = dict.fromkeys(OF_NODE, 'storaged/core/session/landmarks_test')
 ASKED |= dict.fromkeys(OF_CLIENT, 'client/lib/core/belonging_test')
 ASKED |= dict.fromkeys(OF_OLD_CLIENT, 'storaged/request/identity_test')
 ASKED |= dict.fromkeys(OF_OLD_NODE, 'client/lib/node_release_test')

@@ -33,6 +33,6 @@ BY_SIMULATOR = {
 }
 
 MUTANTS = BY_TEST | BY_TABLE | BY_SIMULATOR
-ASKED = dict.fromkeys(BY_TEST, 'storaged/core/snapshot/thinning_test')
+ASKED: dict[str, str | list[str]] = dict.fromkeys(BY_TEST, 'storaged/core/snapshot/thinning_test')
 ASKED |= dict.fromkeys(BY_TABLE, 'storaged/core/snapshot/give_way_test')
 ASKED |= dict.fromkeys(BY_SIMULATOR, ['--scenario', 'files'])
