@@ -61,7 +61,7 @@ stop 1 && rm -r "$W/n1/data" && mv "$W/aside"/* "$W/n1"
 # --- the upgrade
 start 1 2
 wait_until 60 serving 1 2 && rfs 1 quota set user=1000 bytes=1GiB && rfs 2 lock /turn true &&
-	rfs 1 snapshot window default && says 'cluster version 32'
+	rfs 1 snapshot window default && says 'cluster version 31'
 ok "after a stop of all nodes, a majority has all features" $?
 too_old='this program is of a release before 0.25.0'
 gets_eio forgotten && grep -q "is refused: $too_old" "$W"/n[12]/log

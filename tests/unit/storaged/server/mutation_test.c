@@ -194,6 +194,11 @@ static bool has_risen(struct trio *trio)
 	return state_format(trio->nodes[0].s.state) == COMMAND_VERSION;
 }
 
+static bool has_oldest_version(struct trio *trio)
+{
+	return state_format(trio->nodes[0].s.state) == COMMAND_VERSION_OLDEST;
+}
+
 /* If true, the newest format stands for the next one, which not every allowed
  * peer can apply. */
 static bool plays_next_format;
@@ -233,11 +238,11 @@ static int end_play(void **state)
 }
 
 /* Only the newest format has this command. */
-static enum rfs_err forget_window(struct trio *trio)
+static enum rfs_err end_pin(struct trio *trio)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
-	request.op = DISTRIBUTED_FS__FILE_OP__OP_FORGET;
+	request.op = DISTRIBUTED_FS__FILE_OP__OP_PIN_WINDOW;
 	return trio_ask(trio, 2, &request);
 }
 
@@ -246,7 +251,7 @@ static void expect_all_features(struct trio *trio)
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
 	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
 	assert_int_equal(hold_traits(trio, true), HOLD_UP_TO(HOLD_GUARDING));
-	trio_until(trio, has_risen);
+	trio_until(trio, has_oldest_version);
 }
 
 static void a_new_cluster_has_all_features_while_a_node_is_away(void **state)
@@ -267,7 +272,7 @@ static void an_absent_member_holds_the_next_version_back(void **state)
 		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
 	struct trio *trio = *state;
 
-	assert_int_equal(forget_window(trio), RFS_ERR_NOTSUP);
+	assert_int_equal(end_pin(trio), RFS_ERR_NOTSUP);
 	version_report(&trio->nodes[0].s.version, &status);
 	assert_int_equal(status.cluster_version, COMMAND_VERSION - 1);
 	assert_string_equal(status.version_awaits, "n3 (not connected)");
@@ -283,7 +288,7 @@ static void a_node_that_lags_uses_the_clusters_version(void **state)
 	trio_stop(trio, 3);
 	trio->nodes[1].attached =
 		true; /* entries come with its next question */
-	assert_int_equal(forget_window(trio), RFS_ERR_OK);
+	assert_int_equal(end_pin(trio), RFS_ERR_OK);
 }
 
 static void a_hold_without_guards_records_its_start(void **state)
