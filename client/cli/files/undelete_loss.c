@@ -272,6 +272,22 @@ find_abandoned(const struct undelete_tree *tree)
 	return at;
 }
 
+/* A directory that got a new file after its removal was in use, and was not
+ * being deleted then. */
+static bool has_gained_a_file(const struct undelete_tree *tree,
+			      const struct undelete_loss *loss)
+{
+	for (const struct undelete_name *at = tree->target; at; at = at->next) {
+		const struct raftfs_attr *file = &at->then.attr;
+
+		if (file->ino != 0 && at->then.dir_path != NULL &&
+		    MIN(file->atime_ns, file->mtime_ns) > loss->oldest_ns &&
+		    strcmp(at->then.dir_path, loss->dir) == 0)
+			return true;
+	}
+	return false;
+}
+
 enum rfs_err undelete_loss_of_choice(const struct undelete_tree *tree,
 				     const struct undelete_choice *choice,
 				     struct undelete_loss *loss)
@@ -306,6 +322,8 @@ enum rfs_err undelete_loss_of_choice(const struct undelete_tree *tree,
 
 	s.path = path;
 	err = run(&s, loss);
+	if (loss->dir != NULL && has_gained_a_file(tree, loss))
+		undelete_loss_free(loss);
 	free(path);
 	return err;
 }

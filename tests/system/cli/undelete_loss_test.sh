@@ -11,10 +11,10 @@ is_half() { ends 0 "$LOST" r history "/$1" && ends 1 "$LOST" undelete "$M/$1" &&
 
 mkdir "$W/fast" && mounts+=("$W/fast") && "$MOUNT" -o fast "$SOCKET" "$W/fast" && cd "$M" &&
 	wait_until 20 r snapshot window default >/dev/null && fill {saved,newer}/{1..3} && r snapshot create monday >/dev/null &&
-	fill newer/{4,5} {flat,live,gone,logged}/{1..4} deep/a/{x,y}/{1,2} calm/{1,sub/2} edited/1 logged/log &&
+	fill newer/{4,5} {flat,live,gone,logged}/{1..4} deep/a/{x,y}/{1,2} calm/{1,sub/2} edited/1 used/1 logged/log &&
 	mkdir calm/empty && cp -a calm copied &&
 	(cd "$W/fast" && fill {fast-half,fast-calm}/{1..4} fast-calm/sub/5 && sync .) && next_step || exit 1
-rm -r {flat,live,logged,saved}/{1,2} newer/{1,4} deep/a/x gone/* "$W/fast/fast-half/"{1,2} && sync "$W/fast" &&
+rm -r {flat,live,logged,saved}/{1,2} newer/{1,4} deep/a/x gone/* used/1 "$W/fast/fast-half/"{1,2} && sync "$W/fast" &&
 	echo new >edited/.1 && mv edited/.1 edited/1 && sleep 0.01 && echo more | tee -a logged/log >>calm/1 &&
 	r snapshot forget >/dev/null && rm -r flat live/* deep logged saved newer calm copied edited fast-{half,calm} || exit 1
 
@@ -29,6 +29,8 @@ is_half newer 'newer than the last snapshot' && is_whole saved 'files 3,'
 ok "a snapshot replaces the lost start, unless files were made after it" $?
 is_whole calm 'files 2,' && is_whole copied 'files 2,' && is_whole edited 'files 1,' && is_whole fast-calm 'files 5,'
 ok "a whole deletion at the start of a young window gets no warning" $?
+fill used/2 && next_step && rm -r used && ends 0 'files 1,' undelete "$M/used"
+ok "nor does a directory that got a new file after its earlier removal" $?
 ends 0 'are back already' undelete calm && grep -q "$HINT" "$W/said" && fill fresh/1 &&
 	ends 0 'neither a snapshot nor the window shows a deleted file' undelete fresh && grep -q "$HINT" "$W/said" &&
 	ends 1 "$HINT" undelete fresh/1
