@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
+#include "common/volume_layout.h"
 
 #define DEPTH_MAX 2048u /* Each level takes room on the stack. */
 /* The times that one change gives a name and its directory may differ by this.
@@ -142,6 +143,16 @@ static enum rfs_err judge_dir(struct search *s, const struct raftfs_attr *dir,
 
 /* --- the oldest tree --- */
 
+/* A volume's claims come and go with its containers, and are never restored. */
+static bool holds_claims(const struct listing *names, const char *name)
+{
+	for (size_t i = 0; strcmp(name, POOL_CLAIMS) == 0 && i < names->count;
+	     i++)
+		if (strcmp(names->entries[i].name, POOL_RECORD) == 0)
+			return true;
+	return false;
+}
+
 static enum rfs_err walk_dir(struct search *s, const struct raftfs_attr *dir,
 			     const char *path, unsigned int depth)
 {
@@ -156,7 +167,8 @@ static enum rfs_err walk_dir(struct search *s, const struct raftfs_attr *dir,
 		const struct listing_entry *entry = &names.entries[i];
 		char *inner;
 
-		if (!S_ISDIR(entry->attr.mode))
+		if (!S_ISDIR(entry->attr.mode) ||
+		    holds_claims(&names, entry->name))
 			continue;
 		CHECK(asprintf(&inner, "%s/%s", path, entry->name) > 0);
 		err = walk_dir(s, &entry->attr, inner, depth + 1);
