@@ -47,9 +47,11 @@ ok "a full witness costs it nothing" $?
 sleep 2 && leave_free 2 58 && date >"$W/m/date" && wait_until 20 is_below 140 && has_folder &&
 	[ "$(window oldest_ns)" = "$oldest_ns" ] && [ "$(cause)" = null ]
 ok "with less than a fifth free it gets coarser, and keeps its oldest tree and a deleted folder" $?
-leave_free 2 30 && wait_until 20 has_cause 'data_dir of n2' && [[ $(rfs 1 status) == *shortened*' ago because '*n2* ]] && holds 30 &&
-	rm "$W/n2/data/ballast"
+# As the trees age, a coarser window frees more. So take that room too.
+is_squeezed() { has_cause 'data_dir of n2' || { leave_free 2 45 && sleep 1.5 && false; }; }
+wait_until 30 is_squeezed && [[ $(rfs 1 status) == *shortened*' ago because '*n2* ]] && holds 10
 ok "within the margin it gets shorter, and the status names the disk" $?
+rm "$W/n2/data/ballast"
 
 rfs 1 snapshot window default 30d bytes=20MiB | grep -q 'of at most 20' && [ "$(window window_ns)" = $((30 * 86400 * 10 ** 9)) ] &&
 	overwrite 4 && wait_until 10 is_below 21 && wait_until 10 has_cause limit && holds 10
