@@ -92,6 +92,7 @@ class Forecast:
     adds_missing: bool
     made: list[str] = field(default_factory=list)
     refused: list[str] = field(default_factory=list)
+    renewed: list[str] = field(default_factory=list)  # empty directories that were made again
 
     def is_planted(self, path: str) -> bool:
         uid, above = self.present[path].uid, parent_of(path)
@@ -116,6 +117,8 @@ class Forecast:
         elif must_be_free:
             self.refused.append(path)
             is_wanted = False
+        elif is_dir and path and not children(self.present, path) and there.identity[0] != self.saved[path].identity[0]:
+            self.renewed.append(path)
         for child in children(self.saved, path):
             self.visit(child, is_wanted)
 
@@ -331,7 +334,12 @@ class Model:
         for path in lost + forecast.refused + unknown:
             assert is_named(path, done), (path, "is not named")
         made = copy_of({path: forecast.saved[path] for path in forecast.made if path in found})
-        compare(forecast.present | made, found)
+        # Such a directory gets its saved permissions, or keeps its own if those would open it wider.
+        for path in forecast.renewed:
+            now, choices = found[path], (forecast.saved[path], forecast.present[path])
+            assert any((now.mode, now.uid, now.gid) == (one.mode, one.uid, one.gid) for one in choices), (path, "rights")
+            assert all(any(one.xattrs.get(name) == value for one in choices) for name, value in now.xattrs.items()), path
+        compare(forecast.present | made | {path: found[path] for path in forecast.renewed}, found)
         for path, inode in found.items():
             if path in made:
                 assert (inode.mtime_ns, inode.blocks) == (made[path].mtime_ns, made[path].blocks), (path, "time or holes")
