@@ -13,7 +13,7 @@
 #include "storaged/core/snapshot/thinning.h"
 #include "storaged/server/window_facts.h"
 
-/* What undo_room.h knows about the lack of room. */
+/* The facts about the lack of room that undo_room.h supplies. */
 struct window_room_need {
 	/* Until this raw time, a writer counts as refused. */
 	int64_t refused_raw_ns;

@@ -38,7 +38,7 @@ struct host_mount {
 	char *dir; /* in the cluster, plain; NULL: not known */
 };
 
-/* What a command that takes paths on a mount keeps between its calls. */
+/* The state of a command that takes paths on a mount, between its calls. */
 struct host_paths {
 	char *point;  /* the mount that makes the requests, or NULL */
 	char **texts; /* of host_paths_convert() */

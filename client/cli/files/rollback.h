@@ -16,7 +16,7 @@
 #include "client/cli/files/rollback_undo.h"
 #include "client/tree/handle.h"
 
-/* What an undelete does with a directory that exists. */
+/* The changes that an undelete makes to a directory that exists. */
 struct rollback_present {
 	/* The directory that the choice has checked; 0 if there was none. */
 	uint64_t ino;

@@ -41,7 +41,7 @@ struct rollback_reach {
 	struct reach_gate *narrowed;
 };
 
-/* What the restore does with the permissions of a directory. */
+/* The ways in which the restore treats the permissions of a directory. */
 enum rollback_rights {
 	ROLLBACK_RIGHTS_LAST, /* it sets the saved ones after the names */
 	/* The same, and these admit further users. So it sets them only if no

@@ -29,9 +29,9 @@ R=$W/raftfs A=$W/all/home H=$W/home
 
 # Users reach neither a key nor a node's socket.
 cp "$B/raftfs" "$R" && chmod 755 "$W" && chmod 700 "$W"/n[1-4] && wait_until 20 rfs 1 snapshot window default &&
-	attach 1 "$W/n1/raftfs.conf" all rw && mkdir -p "$A"/{ann/{photos,work,box,leaves,limited},bob,team/plan} &&
+	attach 1 "$W/n1/raftfs.conf" all rw && mkdir -p "$A"/{ann/{photos,desk,box,leaves,limited},bob,team/plan} &&
 	head -c 3000000 /dev/urandom >"$W/large" && cp "$W/large" "$A/ann/large" && chmod 644 "$W/large" &&
-	for name in ann/{photos/{1..40},work/text,box/{in,gone},outside,node} bob/secret team/plan/f; do echo old >"$A/$name"; done &&
+	for name in ann/{photos/{1..40},desk/text,box/{in,gone},outside,node} bob/secret team/plan/f; do echo old >"$A/$name"; done &&
 	setfattr -n user.long -v "$(printf %030000d 7)" "$A/ann/photos/1" && chown -R 1000:1000 "$A/ann" &&
 	chown -R 1001:1001 "$A/bob" && chown -R 1000:500 "$A/team" && chown 0 "$A/team" && chmod 770 "$A/team" &&
 	chmod 700 "$A"/{ann,bob} && chmod 711 "$A" && wait_until 20 attach 4 "$W/ws.conf" home fast,nosuspend &&
@@ -39,7 +39,7 @@ cp "$B/raftfs" "$R" && chmod 755 "$W" && chmod 700 "$W"/n[1-4] && wait_until 20 
 	rfs 1 quota set /home/ann/limited files=9 >/dev/null &&
 	rfs 1 snapshot create monday >/dev/null && mv "$A/ann/box/leaves" "$A/ann" && echo old >"$A/ann/leaves/later" &&
 	chown 1000 "$A/ann/leaves/later" && sleep 1 && rm "$A"/ann/{outside,node,box/gone,leaves/later} "$A/bob/secret" &&
-	ann rm -r "$H/ann/photos" "$H/team/plan" && echo new | ann tee "$H"/ann/{large,work/text,box/in} >/dev/null || exit 1
+	ann rm -r "$H/ann/photos" "$H/team/plan" && echo new | ann tee "$H"/ann/{large,desk/text,box/in} >/dev/null || exit 1
 
 # --- a workstation
 
@@ -51,14 +51,14 @@ ends 0 /ann/photos/ ann "$R" history "$H/ann" && ends 0 'files 40, directories 1
 ok "a user brings back a folder of her private home, below a directory that she cannot list" $?
 ann rmdir "$H/ann/limited" && ends 0 'on a node: raftfs quota set /home/ann/limited files=9' ann "$R" undelete "$H/ann/limited"
 ok "a command that she is to pass on to root has the cluster's path" $?
-ann "$R" cat --at monday "$H/ann/large" | cmp - "$W/large" && ends 0 text ann "$R" ls --at monday "$H/ann/work" &&
-	ends 0 'size 4 bytes' ann sh -c "cd $H/ann && $R stat --at monday work/text" && ends 0 /ann ann "$R" du -s --at monday "$H/ann" &&
-	ann "$R" get -r --at monday "$H/ann/work" "$H/ann/copy" 2>/dev/null && [ "$(ann cat "$H/ann/copy/text")" = old ]
+ann "$R" cat --at monday "$H/ann/large" | cmp - "$W/large" && ends 0 text ann "$R" ls --at monday "$H/ann/desk" &&
+	ends 0 'size 4 bytes' ann sh -c "cd $H/ann && $R stat --at monday desk/text" && ends 0 /ann ann "$R" du -s --at monday "$H/ann" &&
+	ann "$R" get -r --at monday "$H/ann/desk" "$H/ann/copy" 2>/dev/null && [ "$(ann cat "$H/ann/copy/text")" = old ]
 ok "the readers with --at take paths on the mount" $?
-ends 0 '1 restored' ann sh -c "cd $H/ann/work && $R snapshot restore monday ." && [ "$(ann cat "$H/ann/work/text")" = old ] &&
-	ann sh -c "$(sed -n 's/^to undo this[^:]*: //p' "$W/said")" &>/dev/null && [ "$(ann cat "$H/ann/work/text")" = new ]
+ends 0 '1 restored' ann sh -c "cd $H/ann/desk && $R snapshot restore monday ." && [ "$(ann cat "$H/ann/desk/text")" = old ] &&
+	ann sh -c "$(sed -n 's/^to undo this[^:]*: //p' "$W/said")" &>/dev/null && [ "$(ann cat "$H/ann/desk/text")" = new ]
 ok "she restores an overwritten file, and the printed command undoes that" $?
-ends 1 'permission denied' user 1000 1000 "$R" cat --at monday "$H/ann/work/text" "$H/team/plan/f" &&
+ends 1 'permission denied' user 1000 1000 "$R" cat --at monday "$H/ann/desk/text" "$H/team/plan/f" &&
 	ends 0 'files 1, directories 1' ann "$R" undelete "$H/team/plan"
 ok "her supplementary groups count" $?
 ends 1 'permission denied' bob "$R" cat --at monday "$H/bob/secret" "$H/ann/large" && grep -q '^old' "$W/said" &&

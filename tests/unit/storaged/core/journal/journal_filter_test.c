@@ -27,7 +27,7 @@ struct node {
 	uint32_t mode;
 };
 
-/* What the permissions of that time showed of one name of a change. */
+/* The visibility of one name of a change, by the permissions of that time. */
 struct sighting {
 	char path[PATH_BYTES];	   /* the names upwards; "-" if hidden */
 	uint64_t dirs[PATH_BYTES]; /* the directory of each name */
