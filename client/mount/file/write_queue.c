@@ -17,19 +17,20 @@
 /* Each attempt of a command that waits for a holder can be a log entry. */
 #define HELD_UP_RETRY_NS NS_PER_SEC
 #define HELD_UP_GAP_NS	 (250 * NS_PER_MS) /* between those of all files */
-/* Without another such answer there is an outage, and time limits count. */
+/* If no file gets another such answer, there is an outage, and time limits
+ * count. One file's own attempts may be further apart, because all take turns.
+ */
 #define HELD_UP_NS (10 * NS_PER_SEC)
 
 #define TO(state) (1u << WRITE_BATCH_##state)
 
 static _Atomic unsigned int in_flight;	   /* commands of all files */
 static _Atomic int64_t held_up_try_raw_ns; /* of the next such attempt */
+static _Atomic int64_t held_up_until_raw_ns;
 
 bool write_queue_is_held_up(const struct write_queue *queue)
 {
-	const int64_t until_ns = queue->held_up_until_raw_ns;
-
-	return until_ns != 0 && clock_raw_ns() < until_ns;
+	return queue->has_met_holder && clock_raw_ns() < held_up_until_raw_ns;
 }
 
 static void set_state(struct write_queue *queue, struct write_batch *batch,
@@ -66,8 +67,8 @@ void write_queue_add(struct write_queue *queue, struct write_batch *batch,
 static void end_batch(struct write_queue *queue, struct write_batch *batch,
 		      enum rfs_err err)
 {
-	if (queue->held_up_until_raw_ns != 0) {
-		queue->held_up_until_raw_ns = 0;
+	if (queue->has_met_holder) {
+		queue->has_met_holder = false;
 		held_up_try_raw_ns = 0;
 	}
 	DL_DELETE(queue->batches, batch);
@@ -136,7 +137,8 @@ static void hold_up(struct write_queue *queue, struct write_batch *batch)
 {
 	const int64_t now_ns = clock_raw_ns();
 
-	queue->held_up_until_raw_ns = now_ns + HELD_UP_NS;
+	held_up_until_raw_ns = now_ns + HELD_UP_NS;
+	queue->has_met_holder = true;
 	batch->retry_raw_ns = now_ns + HELD_UP_RETRY_NS;
 	batch->write.set.set = 0;
 	batch->result = NULL;

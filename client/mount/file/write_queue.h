@@ -51,10 +51,9 @@ struct write_queue {
 	/* The number of the latest batch for whose end a program has waited. */
 	uint64_t awaited;
 	uint64_t ended_count;
-	/* Until this raw time, the commands are assumed to wait for another
-	 * host, which has the exclusive right (delegation) to the file (M11).
-	 */
-	_Atomic int64_t held_up_until_raw_ns;
+	/* The last attempt has found that another host has the exclusive right
+	 * (delegation) to the file (M11). */
+	_Atomic bool has_met_holder;
 	uint64_t held_up_tries;
 };
 

@@ -18,7 +18,7 @@ HELD = WORK / 'holder/d'
 MOUNTS = 'near', 'far'
 TIMEOUT_S = 5  # of those mounts
 PATIENCE_S = 30
-CROWD = 40  # more than the workers of a mount
+CROWD = 60  # more than the workers of a mount, and than the files that it tries to send in 10 s
 QUEUE = 20  # if each change of a directory kept its lock for 2 s, so many would outlast our patience
 LARGE = os.urandom(6 << 20)
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -124,8 +124,8 @@ def use_the_rest(name):
     (WORK / name / 'free' / name).write_bytes(b'x')
     return ('d' in os.listdir(WORK / name) and os.listdir(WORK / name / f'{name}-dir') == [] and
             f'{name}-log' in os.listdir(d) and not (d / 'absent').exists() and
-            (d / f'{name}-log').stat().st_size == 6 and (d / f'{name}-0').read_bytes() == b'new' and
-            (d / 'synced').read_bytes() == b'old')
+            (d / f'{name}-log').stat().st_size == 6 and (d / 'synced').read_bytes() == b'old' and
+            all((d / f'{name}-{number}').read_bytes() == b'new' for number in range(CROWD)))
 
 
 def send_signals(name, to_sync, to_chmod):
