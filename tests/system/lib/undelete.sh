@@ -3,10 +3,14 @@
 # shellcheck shell=bash
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=tests/system/lib/space.sh
+. tests/system/lib/space.sh
 
 needs_fuse
 TOP= # the test chooses the directories of its mounts
 world 2 1
+# undelete tells deletions apart by pauses of fractions of a second. A sync on a busy disk would add such pauses.
+sized_disk "$W/n1/data" 2048 || exit 2
 extra_conf+="client far { $("$B/raftfs" keygen "$W/far.key" | grep 'key *=') allow = rw:/web squash = none }"
 node_conf 1 >"$W/n1/raftfs.conf"
 sed "s/^self.*/self = far/; s|/n1/node.key|/far.key|" "$W/n1/raftfs.conf" >"$W/far.conf"
