@@ -7,8 +7,8 @@
  *
  * 1. The program chooses a random number, and asks for a *grant*. For that it
  *    reads the attribute BROKER_XATTR NUMBER of a directory, its *top*. It then
- *    reaches only what lies below the top. To make changes it sets the
- * attribute instead, which the kernel refuses on a read-only mount. The error
+ *    reaches only what lies below the top. To make changes, it instead sets
+ *    the attribute, which the kernel refuses on a read-only mount. The error
  *    BROKER_GRANTED means success; a real success would raise inotify events.
  * 2. It sends a request by BROKER_IOCTL on any open directory of the mount. The
  *    request is a FileRequest without `data`, followed by that data. The answer

@@ -130,8 +130,7 @@ static void report_left_out(const struct undelete_tree *tree,
 			show_time(choice->tidied_ns, time));
 	if (choice->overlaps_work)
 		fputs("raftfs: files were made during the deletion, so this "
-		      "may "
-		      "include names that a program removed itself\n",
+		      "may include names that a program removed itself\n",
 		      stderr);
 	if (choice->earlier_count > 0)
 		fprintf(stderr,

@@ -4,7 +4,6 @@
  *
  *	undo records --> present extents --> chunks that have changed --> done
  */
-#include "storaged/core/objects/catalog.h"
 #include "storaged/core/snapshot/unshared.h"
 
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "common/table.h"
 #include "common/treehash.h"
 #include "storaged/core/machine.h"
+#include "storaged/core/objects/catalog.h"
 #include "storaged/core/snapshot/undo.h"
 
 /* If only one snapshot or undo point contains some data, it is the "owner" of
@@ -257,7 +257,6 @@ static void add_use(struct unshared *u, struct chunk *chunk,
 		halve_sample(u);
 }
 
-/* Returns NULL if out of memory. */
 static struct chunk describe(struct kv *kv, uint64_t id,
 			     const struct query_chunk *record)
 {
@@ -268,6 +267,7 @@ static struct chunk describe(struct kv *kv, uint64_t id,
 				      (uint64_t)record->refs + record->kept};
 }
 
+/* Returns NULL if out of memory. */
 static struct chunk *add_chunk(struct unshared *u, const struct chunk *model)
 {
 	struct chunk *chunk = malloc(sizeof(*chunk));
