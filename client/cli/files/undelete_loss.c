@@ -38,12 +38,16 @@ struct search {
 	/* The first kept removal of the deletion; 0 if there is none. */
 	int64_t next_ns;
 	bool finds_next; /* the walk is to lower next_ns */
+	/* A program has made files during the deletion. So a new name does not
+	 * show that the deletion had yet to begin, and may hide a removal. */
+	bool overlaps_work;
 
 	/* The latest removal; one that no snapshot has comes first. */
 	struct undelete_loss found;
 	/* With found.has_snapshot: the first change after that snapshot. */
 	int64_t snapshot_ns;
 	int64_t made_ns;    /* the latest arrival of a name */
+	char *made_dir;	    /* the directory of that name, or NULL */
 	int64_t changed_ns; /* the latest ctime of a file */
 };
 
@@ -124,8 +128,12 @@ static enum rfs_err judge_dir(struct search *s, const struct raftfs_attr *dir,
 					 ? read_losses(s, dir, &snapshot_ns)
 					 : RFS_ERR_OK;
 
-	if (is_arrival)
-		s->made_ns = MAX(s->made_ns, time_ns);
+	if (is_arrival && time_ns > s->made_ns) {
+		s->made_ns = time_ns;
+		free(s->made_dir);
+		s->made_dir = strdup(path[0] != '\0' ? path : "/");
+		CHECK(s->made_dir != NULL);
+	}
 	for (size_t i = 0; i < names->count; i++)
 		if (!S_ISDIR(names->entries[i].attr.mode))
 			s->changed_ns = MAX(s->changed_ns,
@@ -222,7 +230,8 @@ static bool is_part_of_deletion(const struct search *s)
 
 	return s->next_ns == 0 || pause_ns < REST_NS ||
 	       (pause_ns <= UNDELETE_PAUSE_NS &&
-		s->made_ns < s->found.removed_ns - NEAR_NS);
+		(s->overlaps_work ||
+		 s->made_ns < s->found.removed_ns - NEAR_NS));
 }
 
 /* An oldest tree that cannot be read at all is one that this client may not
@@ -235,6 +244,13 @@ static enum rfs_err run(struct search *s, struct undelete_loss *loss)
 		err = walk_oldest(s);
 	if (err == RFS_ERR_STALE || err == RFS_ERR_ACCESS)
 		err = RFS_ERR_OK;
+	if (s->found.dir == NULL && s->overlaps_work) {
+		s->found.dir = s->made_dir;
+		s->found.removed_ns = s->made_ns;
+		s->found.is_doubt = true;
+	} else {
+		free(s->made_dir);
+	}
 	if (err == RFS_ERR_OK && s->found.dir != NULL && !is_covered(s) &&
 	    is_part_of_deletion(s))
 		*loss = s->found;
@@ -305,7 +321,9 @@ enum rfs_err undelete_loss_of_choice(const struct undelete_tree *tree,
 				     struct undelete_loss *loss)
 {
 	const struct undelete_name *first = choice->first;
-	struct search s = {.fs = tree->cli->fs, .is_deep = true};
+	struct search s = {.fs = tree->cli->fs,
+			   .is_deep = true,
+			   .overlaps_work = choice->overlaps_work};
 	struct raftfs_history history;
 	const struct undelete_name *abandoned = find_abandoned(tree);
 
@@ -334,7 +352,8 @@ enum rfs_err undelete_loss_of_choice(const struct undelete_tree *tree,
 
 	s.path = path;
 	err = run(&s, loss);
-	if (loss->dir != NULL && has_gained_a_file(tree, loss))
+	if (loss->dir != NULL && !s.overlaps_work &&
+	    has_gained_a_file(tree, loss))
 		undelete_loss_free(loss);
 	free(path);
 	return err;
@@ -419,19 +438,19 @@ void undelete_loss_print(const struct undelete_loss *loss)
 {
 	char removed[SHOW_TIME_BYTES], oldest[SHOW_TIME_BYTES];
 
-	fputs("raftfs: a part of the deletion is no longer kept: ", stderr);
+	fprintf(stderr, "raftfs: a part of the deletion %s: ",
+		loss->is_doubt ? "may no longer be kept" : "is no longer kept");
 	quote_print(stderr, loss->dir);
 	if (loss->is_unfinished) {
 		fputs(" has the mode 1700 of an unfinished recovery, and no "
 		      "earlier tree has it; set its owner and mode, and get "
-		      "the "
-		      "missing files from a backup with \"raftfs restore "
+		      "the missing files from a backup with \"raftfs restore "
 		      "--missing\"\n",
 		      stderr);
 		return;
 	}
-	fprintf(stderr,
-		" lost names until %.*s, and the window begins at %.*s; %s\n",
+	fprintf(stderr, " %s until %.*s, and the window begins at %.*s; %s\n",
+		loss->is_doubt ? "was changing" : "lost names",
 		SHOW_SECONDS_LENGTH, show_time(loss->removed_ns, removed),
 		SHOW_SECONDS_LENGTH, show_time(loss->oldest_ns, oldest),
 		loss->has_snapshot

@@ -19,6 +19,9 @@ struct undelete_loss {
 	/* The cluster times of the last such removal, and of the window's
 	 * oldest tree. */
 	int64_t removed_ns, oldest_ns;
+	/* `dir` got a new name at removed_ns, which hides whether it had lost
+	 * names just before. */
+	bool is_doubt;
 	/* An older snapshot has the names that existed at its time. */
 	bool has_snapshot;
 	/* An interrupted undelete has left `dir` unfinished, and the earlier

@@ -11,7 +11,7 @@ is_half() { ends 0 "$LOST" r history "/$1" && ends 1 "$LOST" undelete "$M/$1" &&
 
 mkdir "$W/fast" && mounts+=("$W/fast") && "$MOUNT" -o fast "$SOCKET" "$W/fast" && cd "$M" &&
 	wait_until 20 r snapshot window default >/dev/null && fill {saved,newer}/{1..3} && r snapshot create monday >/dev/null &&
-	fill newer/{4,5} {flat,live,gone,logged}/{1..4} deep/a/{x,y}/{1,2} calm/{1,sub/2} edited/1 used/1 logged/log &&
+	fill newer/{4,5} {flat,live,gone,logged,crowded}/{1..4} deep/a/{x,y}/{1,2} calm/{1,sub/2} edited/1 used/1 logged/log &&
 	mkdir calm/empty && cp -a calm copied &&
 	(cd "$W/fast" && fill {fast-half,fast-calm}/{1..4} fast-calm/sub/5 && sync .) && next_step || exit 1
 rm -r {flat,live,logged,saved}/{1,2} newer/{1,4} deep/a/x gone/* used/1 "$W/fast/fast-half/"{1,2} && sync "$W/fast" &&
@@ -37,4 +37,10 @@ ends 0 'are back already' undelete calm && grep -q "$HINT" "$W/said" && fill fre
 ok "an undelete that brings nothing back says why, and names the command for overwritten files" $?
 mkdir -p stopped && mkdir -m 1700 stopped/dir && ends 1 "$LOST: /stopped/dir has the mode 1700" undelete stopped
 ok "a run that repeats an interrupted one says if the rest has gone meanwhile" $?
+
+# A program makes files all the time, so the directory's mtime in the oldest tree shows no removal.
+sleep 1 && rm crowded/1 && fill crowded/a && r snapshot forget >/dev/null || exit 1
+for name in 2 3 4; do rm crowded/$name && fill crowded/$name-a && next_step && fill crowded/$name-b || exit 1; done
+ends 1 'a part of the deletion may no longer be kept: /crowded' undelete "$M/crowded" && [ -e crowded/2 ]
+ok "new files in the directory do not hide a loss" $?
 cd / || exit
