@@ -44,10 +44,11 @@ struct search {
 
 	/* The latest removal; one that no snapshot has comes first. */
 	struct undelete_loss found;
+	/* The latest change that may hide a removal. */
+	struct undelete_loss doubt;
 	/* With found.has_snapshot: the first change after that snapshot. */
 	int64_t snapshot_ns;
 	int64_t made_ns;    /* the latest arrival of a name */
-	char *made_dir;	    /* the directory of that name, or NULL */
 	int64_t changed_ns; /* the latest ctime of a file */
 };
 
@@ -78,6 +79,44 @@ static bool has_time_of_names(const struct raftfs_attr *dir)
 	return (dir->size > 0 ? dir->atime_ns != dir->mtime_ns
 			      : dir->atime_ns < dir->mtime_ns) &&
 	       llabs(dir->ctime_ns - dir->mtime_ns) <= UNDELETE_PAUSE_NS;
+}
+
+static bool is_same(int64_t a_ns, int64_t b_ns)
+{
+	return llabs(a_ns - b_ns) <= SAME_NS;
+}
+
+/* rsync sets a directory's mtime after it has removed names, and chmod -R gives
+ * the names the ctime of an arrival. After such a change of attributes, only a
+ * time that matches exactly shows that no name has gone last. */
+static bool has_lost_its_time(const struct raftfs_attr *dir,
+			      const struct listing *names)
+{
+	const bool is_new =
+		dir->size == 0 && dir->atime_ns == dir->mtime_ns &&
+		llabs(dir->ctime_ns - dir->mtime_ns) <= UNDELETE_PAUSE_NS;
+
+	if (is_new || dir->ctime_ns == dir->mtime_ns)
+		return false;
+	for (size_t i = 0; i < names->count; i++) {
+		const struct raftfs_attr *file = &names->entries[i].attr;
+
+		if (is_same(file->atime_ns, dir->mtime_ns) ||
+		    is_same(file->mtime_ns, dir->mtime_ns))
+			return false;
+	}
+	return true;
+}
+
+static void note_doubt(struct search *s, const struct raftfs_attr *dir,
+		       const char *path)
+{
+	if (dir->ctime_ns < MAX(s->since_ns, s->doubt.removed_ns))
+		return;
+	free(s->doubt.dir);
+	s->doubt.dir = strdup(path[0] != '\0' ? path : "/");
+	CHECK(s->doubt.dir != NULL);
+	s->doubt.removed_ns = dir->ctime_ns;
 }
 
 /* If a snapshot has a name that went at the directory's mtime, *snapshot_ns
@@ -128,12 +167,10 @@ static enum rfs_err judge_dir(struct search *s, const struct raftfs_attr *dir,
 					 ? read_losses(s, dir, &snapshot_ns)
 					 : RFS_ERR_OK;
 
-	if (is_arrival && time_ns > s->made_ns) {
-		s->made_ns = time_ns;
-		free(s->made_dir);
-		s->made_dir = strdup(path[0] != '\0' ? path : "/");
-		CHECK(s->made_dir != NULL);
-	}
+	if (is_arrival)
+		s->made_ns = MAX(s->made_ns, time_ns);
+	if ((is_arrival && s->overlaps_work) || has_lost_its_time(dir, names))
+		note_doubt(s, dir, path);
 	for (size_t i = 0; i < names->count; i++)
 		if (!S_ISDIR(names->entries[i].attr.mode))
 			s->changed_ns = MAX(s->changed_ns,
@@ -236,26 +273,29 @@ static bool is_part_of_deletion(const struct search *s)
 
 /* An oldest tree that cannot be read at all is one that this client may not
  * see. */
-static enum rfs_err run(struct search *s, struct undelete_loss *loss)
+static enum rfs_err run(struct search s, struct undelete_loss *loss)
 {
 	enum rfs_err err = RFS_ERR_STALE;
 
 	for (unsigned int i = 0; i < TRIES_MAX && err == RFS_ERR_STALE; i++)
-		err = walk_oldest(s);
+		err = walk_oldest(&s);
 	if (err == RFS_ERR_STALE || err == RFS_ERR_ACCESS)
 		err = RFS_ERR_OK;
-	if (s->found.dir == NULL && s->overlaps_work) {
-		s->found.dir = s->made_dir;
-		s->found.removed_ns = s->made_ns;
-		s->found.is_doubt = true;
-	} else {
-		free(s->made_dir);
+	s.doubt.oldest_ns = s.found.oldest_ns;
+	s.doubt.is_doubt = true;
+	if (s.found.dir != NULL && (is_covered(&s) || !is_part_of_deletion(&s)))
+		undelete_loss_free(&s.found);
+	if (s.next_ns == 0 ||
+	    s.next_ns - s.doubt.removed_ns > UNDELETE_PAUSE_NS)
+		undelete_loss_free(&s.doubt);
+	struct undelete_loss *best = s.found.dir != NULL ? &s.found : &s.doubt;
+
+	if (err == RFS_ERR_OK && best->dir != NULL) {
+		*loss = *best;
+		best->dir = NULL;
 	}
-	if (err == RFS_ERR_OK && s->found.dir != NULL && !is_covered(s) &&
-	    is_part_of_deletion(s))
-		*loss = s->found;
-	else
-		free(s->found.dir);
+	undelete_loss_free(&s.found);
+	undelete_loss_free(&s.doubt);
 	return err;
 }
 
@@ -351,7 +391,7 @@ enum rfs_err undelete_loss_of_choice(const struct undelete_tree *tree,
 	char *path = earlier_path(tree, first);
 
 	s.path = path;
-	err = run(&s, loss);
+	err = run(s, loss);
 	if (loss->dir != NULL && !s.overlaps_work &&
 	    has_gained_a_file(tree, loss))
 		undelete_loss_free(loss);
@@ -370,40 +410,28 @@ static enum rfs_err check_listed_tree(struct search s, int64_t end_ns,
 	struct search first = s;
 
 	first.next_ns = s.since_ns + UNDELETE_PAUSE_NS; /* the window's start */
-	const enum rfs_err err = run(&first, &trace);
+	const enum rfs_err err = run(first, &trace);
 	const bool has_trace = trace.dir != NULL;
 
 	undelete_loss_free(&trace);
 	s.next_ns = end_ns;
 	s.finds_next = true;
-	return err == RFS_ERR_OK && has_trace ? run(&s, loss) : err;
+	return err == RFS_ERR_OK && has_trace ? run(s, loss) : err;
 }
 
+/* The name was deleted below s.path, or has that path itself. */
 static enum rfs_err check_listed(struct search s, const struct version *name,
-				 const struct version *before,
 				 int64_t oldest_ns, struct undelete_loss *loss)
 {
-	const int64_t age_ns = name->ended_after_ns - oldest_ns;
-	const char *asked = s.path;
 	enum rfs_err err = RFS_ERR_OK;
 	char *path;
 
 	CHECK(asprintf(&path, "%s/%s", name->dir_path, name->name) > 0);
-	const bool is_asked = strcmp(path, asked) == 0;
+	const bool is_asked = strcmp(path, s.path) == 0;
 
-	s.path = name->dir_path;
-	s.next_ns = name->ended_after_ns;
-	s.since_ns = oldest_ns - UNDELETE_PAUSE_NS;
-	if (!is_asked && age_ns <= UNDELETE_PAUSE_NS &&
-	    (before == NULL || strcmp(before->dir_path, s.path) != 0)) {
-		struct search beside = s;
-
-		err = run(&beside, loss);
-	}
 	s.path = path;
-	s.is_deep = true;
-	if (err == RFS_ERR_OK && loss->dir == NULL &&
-	    S_ISDIR(name->attr.mode) && (is_asked || age_ns <= LISTED_TREE_NS))
+	if (S_ISDIR(name->attr.mode) &&
+	    (is_asked || name->ended_after_ns - oldest_ns <= LISTED_TREE_NS))
 		err = check_listed_tree(s, name->ended_after_ns, loss);
 	free(path);
 	return err;
@@ -414,22 +442,30 @@ enum rfs_err undelete_loss_of_list(struct raftfs *fs, const char *path,
 				   struct undelete_loss *loss)
 {
 	struct search s = {.fs = fs, .path = path};
-	const struct version *before = NULL;
 	struct raftfs_history history;
 	enum rfs_err err = raftfs_history(fs, &history);
 
 	if (err != RFS_ERR_OK || history.oldest_ns == 0)
 		return err;
 	if (deleted->count == 0)
-		return run(&s, loss);
+		return run(s, loss);
+	s.is_deep = true;
+	s.since_ns = history.oldest_ns - UNDELETE_PAUSE_NS;
 	for (size_t i = 0; i < deleted->count && !err && !loss->dir; i++) {
 		const struct version *name = &deleted->versions[i];
 
 		if (name->dir_path == NULL ||
 		    name->ended_after_ns < history.oldest_ns)
 			continue;
-		err = check_listed(s, name, before, history.oldest_ns, loss);
-		before = name;
+		/* The first kept removal may continue a deletion anywhere below
+		 * the path. */
+		if (s.next_ns == 0) {
+			s.next_ns = name->ended_after_ns;
+			if (s.next_ns - history.oldest_ns <= UNDELETE_PAUSE_NS)
+				err = run(s, loss);
+		}
+		if (err == RFS_ERR_OK && loss->dir == NULL)
+			err = check_listed(s, name, history.oldest_ns, loss);
 	}
 	return err;
 }
@@ -438,8 +474,8 @@ void undelete_loss_print(const struct undelete_loss *loss)
 {
 	char removed[SHOW_TIME_BYTES], oldest[SHOW_TIME_BYTES];
 
-	fprintf(stderr, "raftfs: a part of the deletion %s: ",
-		loss->is_doubt ? "may no longer be kept" : "is no longer kept");
+	fprintf(stderr, "raftfs: a part of the deletion is %s no longer kept: ",
+		loss->is_doubt ? "perhaps" : "probably");
 	quote_print(stderr, loss->dir);
 	if (loss->is_unfinished) {
 		fputs(" has the mode 1700 of an unfinished recovery, and no "
@@ -456,7 +492,7 @@ void undelete_loss_print(const struct undelete_loss *loss)
 		loss->has_snapshot
 			? "files that are newer than the last snapshot may be "
 			  "missing"
-			: "get the missing files from a backup with \"raftfs "
+			: "get any missing files from a backup with \"raftfs "
 			  "restore --missing\"");
 }
 

@@ -4,7 +4,9 @@
  * The window loses deleted files only at its old end. Its oldest tree still
  * shows that names were being removed: a directory's mtime is then later than
  * the arrival of each name in it. Such a removal belongs to the deletion if it
- * precedes the first kept removal by less than UNDELETE_PAUSE_NS.
+ * precedes the first kept removal by less than UNDELETE_PAUSE_NS. The name may
+ * also have been renamed, so the loss is only probable. If a later change has
+ * wiped out that trace, the functions report a doubt.
  *
  * The functions change *loss only if they find one. It must be zeroed before.
  * Errors come from the cluster.
@@ -19,8 +21,8 @@ struct undelete_loss {
 	/* The cluster times of the last such removal, and of the window's
 	 * oldest tree. */
 	int64_t removed_ns, oldest_ns;
-	/* `dir` got a new name at removed_ns, which hides whether it had lost
-	 * names just before. */
+	/* `dir` got a new name or new attributes at removed_ns. That hides
+	 * whether it had lost names just before. */
 	bool is_doubt;
 	/* An older snapshot has the names that existed at its time. */
 	bool has_snapshot;
