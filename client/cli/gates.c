@@ -213,15 +213,17 @@ enum rfs_err gates_refuse_name(const char *path, const struct reach_gate *then,
 		      advice);
 }
 
-void gates_say_kept(const char *path, const struct reach_gate *saved)
+void gates_say_kept(const char *path, const struct raftfs_attr *now,
+		    const struct reach_gate *saved)
 {
 	flockfile(stderr);
 	fputs("raftfs: ", stderr);
 	quote_print(stderr, path);
 	fprintf(stderr,
-		": keeps its permissions, because the saved ones would open it "
-		"wider: owner %" PRIu32 ":%" PRIu32 " and mode %04o%s\n",
-		saved->uid, saved->gid, saved->mode & ALLPERMS,
-		mention_acl(saved));
+		": is left with mode %04o, because the saved permissions would "
+		"open it wider: owner %" PRIu32 ":%" PRIu32
+		" and mode %04o%s\n",
+		now->mode & ALLPERMS, saved->uid, saved->gid,
+		saved->mode & ALLPERMS, mention_acl(saved));
 	funlockfile(stderr);
 }

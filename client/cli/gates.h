@@ -62,8 +62,9 @@ enum rfs_err gates_refuse_name(const char *path, const struct reach_gate *then,
 			       const struct reach_gate *lost,
 			       const char *advice);
 
-/* Prints that a directory keeps its permissions, because those of `saved` would
- * open it wider. */
-void gates_say_kept(const char *path, const struct reach_gate *saved);
+/* Prints that a directory is left as it is `now`, because the permissions of
+ * `saved` would open it wider. */
+void gates_say_kept(const char *path, const struct raftfs_attr *now,
+		    const struct reach_gate *saved);
 
 #endif

@@ -226,7 +226,7 @@ enum rfs_err restore_reach_top(const struct restore_move *move,
 		say_narrowed(path, &gate, move->node, lost);
 	} else if (is_kept) {
 		set_gate(entry, &gate);
-		gates_say_kept(path, saved);
+		gates_say_kept(path, &place->file.attr, saved);
 	} else if (present != NULL && !is_fixed) {
 		say_renewed(path, &gate, present);
 	}

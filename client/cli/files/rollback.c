@@ -60,8 +60,10 @@ struct note {
 	struct rollback_ways ways;   /* earlier: to the names of a directory */
 	enum rollback_rights rights; /* earlier: of a directory */
 	bool has_leftover; /* earlier: a present file stays in the directory */
-	bool is_twin;	   /* the rest is for present inodes */
-	bool is_inside;	   /* all its names are to be replaced */
+	/* earlier: the last pass in which a quota has kept such a file there */
+	unsigned int blocked_pass;
+	bool is_twin;	     /* the rest is for present inodes */
+	bool is_inside;	     /* all its names are to be replaced */
 	bool is_overwritten; /* by this restore */
 	unsigned int pass;
 	uint32_t blocked_names; /* in that pass */
@@ -158,11 +160,19 @@ static bool is_first_report(struct rollback *r, const char *path)
 }
 
 /* The caller has the lock. */
-static void note_leftover(struct rollback *r, const struct walk_item *item)
+static void note_leftover(struct rollback *r, const struct walk_item *item,
+			  bool is_blocked)
 {
-	while ((item = item->parent) != NULL)
-		if (handle_is_open(&item->from))
-			edit_note(r, item->from.attr.ino)->has_leftover = true;
+	while ((item = item->parent) != NULL) {
+		if (!handle_is_open(&item->from))
+			continue;
+		struct note *note = edit_note(r, item->from.attr.ino);
+
+		if (is_blocked)
+			note->blocked_pass = r->pass;
+		else
+			note->has_leftover = true;
+	}
 }
 
 static bool is_failure(struct walk *walk, const struct walk_item *item,
@@ -183,8 +193,8 @@ static bool is_failure(struct walk *walk, const struct walk_item *item,
 	pthread_mutex_lock(&r->lock);
 	if (err == RFS_ERR_DQUOT)
 		note_blocked(r, item);
-	else if (handle_is_open(&item->to))
-		note_leftover(r, item);
+	if (handle_is_open(&item->to))
+		note_leftover(r, item, err == RFS_ERR_DQUOT);
 	const bool is_reported =
 		err != RFS_ERR_DQUOT && is_first_report(r, item->to_path);
 
@@ -338,7 +348,7 @@ static enum rfs_err enter_ways(struct rollback *r, struct walk_item *item)
 	}
 	pthread_mutex_unlock(&r->lock);
 	if (rights == ROLLBACK_RIGHTS_KEPT && r->pass == 1 && !r->only_counts)
-		gates_say_kept(item->to_path, inner.then);
+		gates_say_kept(item->to_path, &item->to.attr, inner.then);
 	if (rights == ROLLBACK_RIGHTS_FIRST && !is_dry(r))
 		return restore_attributes(r, item, &item->to);
 	return rights == ROLLBACK_RIGHTS_CLOSED && !is_dry(r)
@@ -610,11 +620,13 @@ static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
 		return err;
 	const struct note note = read_note(r, item->from.attr.ino);
 	const bool would_uncover =
-		note.has_leftover && (note.rights == ROLLBACK_RIGHTS_OPENED ||
-				      note.rights == ROLLBACK_RIGHTS_CLOSED);
+		(note.has_leftover || note.blocked_pass == r->pass) &&
+		(note.rights == ROLLBACK_RIGHTS_OPENED ||
+		 note.rights == ROLLBACK_RIGHTS_CLOSED);
 
-	if (would_uncover && !r->only_counts)
-		gates_say_kept(item->to_path, note.ways.then);
+	/* A further pass may still replace a file that a quota has kept. */
+	if (would_uncover && note.has_leftover && !r->only_counts)
+		gates_say_kept(item->to_path, &item->to.attr, note.ways.then);
 	if (would_uncover || note.rights == ROLLBACK_RIGHTS_KEPT)
 		return RFS_ERR_OK;
 	err = rollback_guard_leave(&r->guard, item);

@@ -67,13 +67,25 @@ static bool has_only_restored(const struct undelete_name *dir)
 	return dir->is_inside;
 }
 
-/* Returns true if the user has brought back something below the directory. */
+/* An undelete gives a directory the saved group and mode, whoever runs it. */
+static bool has_saved_rights(const struct undelete_name *dir)
+{
+	return is_made_again(dir) && dir->now.gid == dir->then.attr.gid &&
+	       dir->now.mode == dir->then.attr.mode;
+}
+
+/* Returns true if the user has brought back something below the directory. The
+ * user may have edited that file since. */
 static bool has_restored_of(const struct undelete_name *dir, uint32_t uid)
 {
 	for (size_t i = 0; i < dir->child_count; i++) {
 		const struct undelete_name *name = dir->children[i];
+		const bool is_edited = has_saved_rights(dir) &&
+				       S_ISREG(name->then.attr.mode) &&
+				       S_ISREG(name->now.mode) &&
+				       name->now.uid == uid;
 
-		if (is_back(name) &&
+		if ((is_back(name) || is_edited) &&
 		    (name->then.attr.uid == uid || has_restored_of(name, uid)))
 			return true;
 	}
@@ -107,7 +119,8 @@ void undelete_reach_find_foreign(struct undelete_tree *tree)
 			made, read_gate(tree, &at->then.attr, NULL));
 		at->is_stand_in =
 			made->trusts_owner ||
-			(has_only_restored(at) && has_restored_of(at, uid));
+			((has_only_restored(at) || has_saved_rights(at)) &&
+			 has_restored_of(at, uid));
 		at->is_foreign = !at->is_stand_in;
 		if (at->is_foreign)
 			forget_below(at, at->then.stamp_ns);
@@ -159,7 +172,7 @@ static void renew(struct undelete_tree *tree, struct undelete_name *dir)
 		return;
 	char *path = undelete_tree_path(dir);
 
-	gates_say_kept(path, saved);
+	gates_say_kept(path, &dir->now, saved);
 	free(path);
 }
 
