@@ -54,10 +54,26 @@ static int refuse_foreign(const char *path, const struct undelete_name *dir)
 static void mention_overwritten(void)
 {
 	fputs("raftfs: for files that were overwritten, \"raftfs history "
-	      "FILE\" "
-	      "lists the versions, and \"raftfs snapshot restore TIME PATH\" "
-	      "puts them back\n",
+	      "FILE\" lists the versions, and \"raftfs snapshot restore TIME "
+	      "PATH\" puts them back\n",
 	      stderr);
+}
+
+static int refuse_taken(const char *path)
+{
+	return cli_fail_handle(
+		path,
+		handle_refuse(RFS_ERR_EXIST,
+			      "it exists, and undelete overwrites nothing"));
+}
+
+/* Returns true if the name, or one above it, has led to a file that was then
+ * renamed. */
+static bool was_renamed(const struct undelete_name *name)
+{
+	while (name != NULL && !name->was_moved)
+		name = name->parent;
+	return name != NULL;
 }
 
 /* Returns CLI_OK if the path was deleted, or is a directory. */
@@ -73,7 +89,7 @@ static int check_target(const struct undelete_tree *tree, const char *path)
 	     at = at->parent)
 		if (at->is_foreign && is_unknown)
 			return refuse_foreign(path, at);
-	if (is_unknown && deepest->was_moved)
+	if ((target == NULL || is_unknown) && was_renamed(deepest))
 		return cli_fail_handle(
 			path,
 			handle_refuse(
@@ -81,17 +97,15 @@ static int check_target(const struct undelete_tree *tree, const char *path)
 				"%s was renamed, not deleted; look under "
 				"the new name, which \"raftfs history\" of a "
 				"directory above lists if it was deleted later",
-				target != NULL ? "it"
-					       : "a directory above it"));
+				target != NULL && target->was_moved
+					? "it"
+					: "a directory above it"));
 	if (target == NULL || is_unknown)
 		return explain_absence(tree->cli, path);
 	if (target->now.ino == 0 || S_ISDIR(target->now.mode) ||
 	    undelete_tree_is_back(target))
 		return CLI_OK;
-	return cli_fail_handle(
-		path,
-		handle_refuse(RFS_ERR_EXIST,
-			      "it exists, and undelete overwrites nothing"));
+	return refuse_taken(path);
 }
 
 static void report_left_out(const struct undelete_tree *tree,
@@ -166,8 +180,7 @@ static void explain_nothing(const struct undelete_tree *tree,
 		 history.window_ns != 0)
 		fprintf(stderr,
 			"neither a snapshot nor the window shows a deleted "
-			"file "
-			"there%s; the window begins at %.*s\n",
+			"file there%s; the window begins at %.*s\n",
 			tree->gates.caller_uid != 0 ? " to this user" : "",
 			SHOW_SECONDS_LENGTH,
 			show_time(history.oldest_ns, time));
@@ -232,6 +245,8 @@ static int bring_back(struct undelete_tree *tree, const char *path,
 				"it was deleted before the time of --since"));
 	else if (choice.chosen_count == 0 && tree->target->is_foreign)
 		status = refuse_foreign(path, tree->target);
+	else if (choice.chosen_count == 0 && choice.taken == tree->target)
+		status = refuse_taken(path);
 	else
 		status = rollback_run(cli, &order);
 	fflush(stdout);

@@ -24,7 +24,9 @@ struct chooser {
 	/* The same if work is ignored, and only a long pause ends a deletion.
 	 */
 	int64_t widest_stamp_ns;
-	/* A name from before the deletion, which another file has now. */
+	/* The names from before the deletion that other files have now, and one
+	 * of them. */
+	uint64_t earlier_taken_count;
 	const struct undelete_name *earlier_taken;
 };
 
@@ -298,10 +300,12 @@ static void judge(struct chooser *c, struct undelete_name *name)
 	if (kind == KIND_NEVER || kind == KIND_JOURNAL)
 		return;
 	if (!is_in_deletion(c, name)) {
-		if (kind == KIND_ORDINARY && name->now.ino == 0)
+		if (kind == KIND_ORDINARY && name->now.ino == 0) {
 			count_left_out(c, name);
-		else if (kind == KIND_ORDINARY && is_taken(name))
+		} else if (kind == KIND_ORDINARY && is_taken(name)) {
+			c->earlier_taken_count++;
 			c->earlier_taken = name;
+		}
 	} else if (is_taken(name)) {
 		choice->taken_count++;
 		choice->taken = name;
@@ -507,7 +511,7 @@ static void find_first(struct chooser *c)
 enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 				  struct undelete_tree *tree)
 {
-	struct chooser c = {choice, tree, INT64_MAX, INT64_MAX, NULL};
+	struct chooser c = {choice, tree, INT64_MAX, INT64_MAX, 0, NULL};
 	struct undelete_name *name;
 
 	if (choice->since_ns == 0)
@@ -520,9 +524,8 @@ enum rfs_err undelete_choice_make(struct undelete_choice *choice,
 			judge_journal(&c, name);
 	/* A name that is taken begins no deletion, but explains an empty
 	 * choice. */
-	if (choice->chosen_count + choice->taken_count == 0 &&
-	    c.earlier_taken != NULL) {
-		choice->taken_count = 1;
+	if (choice->chosen_count + choice->taken_count == 0) {
+		choice->taken_count = c.earlier_taken_count;
 		choice->taken = c.earlier_taken;
 	}
 	find_first(&c);

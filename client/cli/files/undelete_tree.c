@@ -344,6 +344,8 @@ static int read_names(struct undelete_tree *tree, const struct visit *dir,
 
 		if (err == RFS_ERR_STALE)
 			return fail_at(dir->name, undelete_tree_refuse_stale());
+		if (err == RFS_ERR_NAMETOOLONG && wanted != NULL)
+			return cli_fail(wanted, err);
 		if (err == RFS_ERR_ACCESS && dir->name->is_inside &&
 		    dir->name != tree->target)
 			tree->closed_dir_count++;

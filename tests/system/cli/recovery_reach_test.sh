@@ -65,15 +65,20 @@ as 2001 "$W/raftfs" -s "$SOCKET" snapshot restore saved /mine/f &>/dev/null
 [ "$(rights mine/f)" = 2001:2001:600 ]
 ok "a user who cannot restore a group does not give its rights to another" $?
 
-install -d -o 1001 -g 1001 left && install -d -m 700 private && mkdir -p public taken/d && echo old | tee private/f >taken/d/f &&
+install -d -o 1001 -g 1001 left && install -d -m 700 private && mkdir -p public taken/d && echo old | tee private/f taken/f >taken/d/f &&
+	install -d -o 1001 -g 1001 full && head -c 3M /dev/zero >full/f &&
 	ln private/f public/f && r snapshot create second >/dev/null || exit 1
 chmod 700 left && echo secret >left/new && ends 1 'would open it wider' as 1001 "$W/raftfs" -s "$SOCKET" snapshot restore second /left &&
 	is_hidden left/new
 ok "a directory is not opened over a file that the restore has skipped" $?
+chmod 700 full && echo secret >full/f && r quota set /full bytes=1MiB && ends 1 'quota exceeded' r snapshot restore second /full &&
+	is_hidden full/f && r quota set /full bytes=9MiB && ends 0 '' r snapshot restore second /full && [ "$(rights full)" = 1001:1001:755 ]
+ok "nor over a file that a quota has kept there" $?
 rm public/f && echo secret >private/f && ends 0 '' undelete public/f && outwait_kernel && [ "$(<public/f)" = old ]
 ok "a hard link to a file that has changed since comes back as a copy" $?
-rm -r taken/d && touch taken/d && ends 0 'such as /taken/d' undelete taken
-ok "undelete names the file that has taken the name of a deleted directory" $?
+rm -r taken/{d,f} && next_step && touch taken/d && mkdir taken/f && ends 0 'names now: 2, such as /taken/' undelete taken &&
+	ends 1 'it exists' undelete taken/f
+ok "undelete counts the names that other files have taken, and fails if one is its path" $?
 
 r snapshot remove saved second || exit 1
 for n in "${!orders[@]}"; do
@@ -84,5 +89,11 @@ for n in "${!orders[@]}"; do
 	done
 	[ $status = 0 ] && diff "$W/share$n" <(folder "share/$n")
 	ok "a group's folder is as before after undeletes by ${orders[n]}" $?
+done
+for mode in 2775 3777; do
+	install -d -m $mode -g 3000 $mode && install -d -m 2770 -o 2001 -g 3000 $mode/p && as 2002 touch $mode/p/2002 &&
+		as 2003 touch $mode/p/2003 && next_step && rm -r $mode/p && ends 0 '' as 2002 "$W/raftfs" undelete "$M/$mode/p" && next_step &&
+		echo work >>$mode/p/2002 && ends 0 '' undelete $mode/p && [ "$(rights $mode/p)" = 2001:3000:2770 ] && has_names $mode/p '2002 2003'
+	ok "below mode $mode, root's run completes the folder after a member has edited a file" $?
 done
 cd / || exit
