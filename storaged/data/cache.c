@@ -61,6 +61,7 @@ struct cache {
 	enum role role;
 	bool has_store;
 	enum catalog_mode mode; /* OFF with other roles than ROLE_DATA */
+	bool uploads_free_room; /* the store is on, and this node evicts */
 	uint64_t kept_bytes;	/* ROLE_KEEP_ALL: see cache_bytes() */
 	bool may_drop;
 	struct read_back read_back;
@@ -503,6 +504,8 @@ static bool look(struct cache *cache, struct kv *kv)
 	cache->role = present_role(cache);
 	cache->has_store = catalog.mode != CATALOG_OFF;
 	cache->mode = cache->role == ROLE_DATA ? catalog.mode : CATALOG_OFF;
+	cache->uploads_free_room =
+		catalog.mode == CATALOG_ON && cache->role != ROLE_KEEP_ALL;
 	cache->kept_bytes = estimate_kept(cache, kv, &catalog);
 	if ((cache->mode == CATALOG_OFF && cache->role != ROLE_WITNESS) ||
 	    meta_load(kv, &meta) != RFS_ERR_OK) {
@@ -574,7 +577,7 @@ enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
 {
 	if (bytes > 0 && chunks_are_out(cache->deps.chunks))
 		return ROOM_NO;
-	if (cache->mode != CATALOG_ON)
+	if (!cache->uploads_free_room)
 		return is_full(cache) ? ROOM_NO : ROOM_YES;
 	expect_data(cache);
 	return room_admit(&cache->room, bytes, clock_raw_ns());

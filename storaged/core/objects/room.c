@@ -82,7 +82,12 @@ enum room_answer room_admit(struct room *room, uint64_t bytes,
 {
 	if (!room_is_crowded(room)) {
 		room->moved_raw_ns = now_raw_ns;
-		return room->is_full ? ROOM_NO : ROOM_YES;
+		if (room->is_full)
+			return now_raw_ns < room->arriving_raw_ns ? ROOM_WAIT
+								  : ROOM_NO;
+		if (bytes > 0)
+			room->arriving_raw_ns = now_raw_ns + ROOM_STALL_NS;
+		return ROOM_YES;
 	}
 	if (now_raw_ns - room->moved_raw_ns < ROOM_STALL_NS)
 		return ROOM_WAIT;

@@ -38,6 +38,9 @@ struct room {
 	 * or a chunk was evicted. While space is not short, it keeps advancing.
 	 */
 	int64_t moved_raw_ns;
+	/* Until this time, data on the disk may await its log entry. Only after
+	 * that entry does the data count in waiting_bytes. */
+	int64_t arriving_raw_ns;
 	/* While uploads stall, writes are spaced out. This is the earliest time
 	 * for the next write. */
 	int64_t next_write_raw_ns;

@@ -49,3 +49,15 @@ own_cluster() { # N...
 }
 
 resident_kib() { awk '$1 == "RssAnon:" { print $2 }' "/proc/$(child_pid "$1" "$2")/status"; }
+
+# store_back ends it.
+slow_store() { # MB/s
+	in_hub nft -f - <<-EOF
+		table inet away {
+			chain input {
+				type filter hook input priority 0;
+				iifname "br0" tcp dport 8333 limit rate over $1 mbytes/second drop
+			}
+		}
+	EOF
+}

@@ -21,8 +21,9 @@ wait_until 60 serving && turn_on 1 && mount_all 1 3 && wait_until 20 is_unlimite
 ok "all show 1 PiB as free" $?
 
 stop 2
-wait_until 60 serving && wait_until 20 is_unlimited && put_file 1 /large 80000000 && wait_until 60 all_uploaded 1
-ok "also in an outage, in which more than the witness's disk is written" $?
+wait_until 60 serving && wait_until 20 is_unlimited && slow_store 8 && put_file 1 /large 80000000 && wait_until 60 all_uploaded 1
+ok "also in an outage, in which more than the witness's disk is written faster than the store takes it" $?
+store_back
 start 2
 wait_until 60 serving && store_away && wait_until 60 for_each misses_store 1 2 3 && df_is_true 3 '' && ((promised_mib < 100))
 ok "without the store, the disks count" $?

@@ -11,18 +11,6 @@ LARGE=3000000
 SMALL=20000
 LIMIT=timeout=8s
 
-# store_back ends it.
-slow_store() {
-	in_hub nft -f - <<-EOF
-		table inet away {
-			chain input {
-				type filter hook input priority 0;
-				iifname "br0" tcp dport 8333 limit rate over 2 mbytes/second drop
-			}
-		}
-	EOF
-}
-
 # Lists the files that were synced in $W/MODE.written, and the errors in $W/MODE.errors.
 write_file() { # mode name bytes
 	content "$2" "$3" |
@@ -51,7 +39,7 @@ start 1 2 3
 start_store
 wait_until 60 serving && turn_on 1 && mount_tree "$W/n1/run/files.sock" "$W/default" $LIMIT &&
 	mount_tree "$W/n2/run/files.sock" "$W/commit" commit=5,$LIMIT &&
-	mount_tree "$W/n3/run/files.sock" "$W/lease" lease,$LIMIT && slow_store
+	mount_tree "$W/n3/run/files.sock" "$W/lease" lease,$LIMIT && slow_store 2
 ok "three mounts use a cluster with a slow store" $?
 
 for mode in "${MOUNTS[@]}"; do

@@ -115,6 +115,19 @@ static void nobody_waits_for_space_that_uploads_cannot_make(void **state)
 	assert_int_equal(room_admit(&room, MIB, 1), ROOM_NO);
 }
 
+static void writers_wait_for_data_that_lacks_its_log_entry(void **state)
+{
+	struct room room = with_free(RESERVE + MARGIN);
+
+	(void)state;
+	room.waiting_bytes = room.cached_bytes = 0;
+	assert_int_equal(room_admit(&room, MIB, 1), ROOM_YES);
+	room.free_bytes = 0;
+	room.is_full = true;
+	assert_int_equal(room_admit(&room, MIB, ROOM_STALL_NS), ROOM_WAIT);
+	assert_int_equal(room_admit(&room, MIB, ROOM_STALL_NS + 1), ROOM_NO);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -127,6 +140,8 @@ int main(void)
 			nobody_waits_for_the_repetition_of_a_failed_upload),
 		cmocka_unit_test(
 			nobody_waits_for_space_that_uploads_cannot_make),
+		cmocka_unit_test(
+			writers_wait_for_data_that_lacks_its_log_entry),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
