@@ -83,10 +83,12 @@ timeout 20 umount -i "$W/d" && timeout 20 fusermount3 -u "$W/e" && wait_until 10
 ok "umount without the helper and fusermount3 remove them" $?
 
 # The place for unsent files is on a mount that stands still, as a busy disk would.
+# The path to the delegated directory needs the cluster, so the writer enters it before the cut.
 program -u "$W/a" && record_log 1 &&
-	RAFTFS_UNSENT_DIR=$W/other/unsent attach a "$W/far.conf" fast,nosuspend,commit=300 && delegate "$W/a/a" && cut 2 1 &&
-	echo unsent >"$W/a/a/unsent" && kill -STOP "$(pid_of other)" && rfs 1 sessions end --force "$(session_of a)" >/dev/null &&
-	heal && wait_until 30 status_says 1 'unsent files are being saved' && is_shown a 'client far on host host0'
+	RAFTFS_UNSENT_DIR=$W/other/unsent attach a "$W/far.conf" fast,nosuspend,commit=300 && delegate "$W/a/a" &&
+	(cd "$W/a/a" && cut 2 1 && echo unsent >unsent) && kill -STOP "$(pid_of other)" &&
+	rfs 1 sessions end --force "$(session_of a)" >/dev/null && heal &&
+	wait_until 30 status_says 1 'unsent files are being saved' && is_shown a 'client far on host host0'
 ok "the status shows a stop while the mount still saves" $?
 kill -CONT "$(pid_of other)" && wait_until 60 status_says 1 "unsent files are saved in $W/other/unsent/"
 ok "it names the directory afterwards" $?
