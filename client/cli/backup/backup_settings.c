@@ -14,6 +14,17 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
+/* Returns false if the cluster has no window, or the one that init sets. */
+static bool is_chosen(const struct snapshot_window *window)
+{
+	const struct raftfs_history *history = &window->history;
+
+	return history->window_ns != 0 &&
+	       (!window->is_default || window->limit_bytes != 0 ||
+		history->window_ns != SNAPSHOT_DEFAULT_WINDOW_NS ||
+		history->step_ns != SNAPSHOT_DEFAULT_STEP_NS);
+}
+
 /* --- backup --- */
 
 static bool is_read(const char *what, enum rfs_err err)
@@ -59,11 +70,15 @@ bool backup_settings_read(struct raftfs *fs, struct manifest_settings *settings)
 	if (settings->quota_count > 0)
 		qsort(settings->quotas, settings->quota_count,
 		      sizeof(*settings->quotas), by_ino);
-	/* A restore sets an administrator's window, which does not give way and
-	 * has more readers. A cluster gets the default window from init. */
+	/* The two kinds stay apart, because an administrator's window does not
+	 * give way and has more readers. */
 	if (!window.is_default) {
 		settings->window_ns = window.history.window_ns;
 		settings->step_ns = window.history.step_ns;
+	} else if (is_chosen(&window)) {
+		settings->default_window = (struct manifest_default_window){
+			window.history.window_ns, window.history.step_ns,
+			window.limit_bytes};
 	}
 	settings->snapshot_count = window.history.snapshots;
 	settings->knows_plans =
@@ -164,6 +179,30 @@ static void set_window(struct setting *setting,
 				       settings->step_ns));
 	else
 		fprintf(stderr, "restore: left out by --into: %s\n", what);
+}
+
+/* A window that was chosen for the new cluster suits its disks better. */
+static void set_default_window(struct setting *setting,
+			       const struct manifest_default_window *saved)
+{
+	struct raftfs *fs = setting->transfer->cli->fs;
+	struct snapshot_window present;
+
+	if (!setting->is_whole_cluster) {
+		fputs("restore: left out by --into: the length and the limit "
+		      "of the default window\n",
+		      stderr);
+		return;
+	}
+	enum rfs_err err = snapshot_window_get(fs, &present);
+
+	if (err == RFS_ERR_OK && is_chosen(&present))
+		fputs("restore: this cluster keeps its own window\n", stderr);
+	else if (err == RFS_ERR_OK)
+		err = snapshot_window_set_default(fs, saved->window_ns,
+						  saved->step_ns,
+						  saved->limit_bytes);
+	note(setting, "the default window", err);
 }
 
 /* A client that is missing does not stop the restore of the files. */
@@ -293,6 +332,8 @@ enum rfs_err backup_settings_restore(const struct manifest_head *head,
 			set_user_quota(&setting, &settings->quotas[i]);
 	if (settings->window_ns > 0)
 		set_window(&setting, settings);
+	if (settings->default_window.window_ns > 0)
+		set_default_window(&setting, &settings->default_window);
 	if (settings->client_count > 0)
 		set_clients(&setting, settings);
 	set_plans(&setting, head);

@@ -39,9 +39,16 @@ static void put_text(FILE *out, const char *key, const char *text)
 
 static void put_settings(FILE *out, const struct manifest_settings *settings)
 {
+	const struct manifest_default_window *window =
+		&settings->default_window;
+
 	fprintf(out, " snapshots=%" PRIu64 " window=%" PRId64 ",%" PRId64,
 		settings->snapshot_count, settings->window_ns,
 		settings->step_ns);
+	if (window->window_ns > 0)
+		fprintf(out, " default_window=%" PRId64 ",%" PRId64 ",%" PRIu64,
+			window->window_ns, window->step_ns,
+			window->limit_bytes);
 	for (size_t i = 0; i < settings->quota_count; i++) {
 		const struct raftfs_quota *quota = &settings->quotas[i];
 
@@ -422,6 +429,16 @@ static enum rfs_err take_plans(char *text, struct manifest_settings *settings)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err take_default_window(const char *text,
+					struct manifest_default_window *window)
+{
+	return sscanf(text, "%" SCNd64 ",%" SCNd64 ",%" SCNu64,
+		      &window->window_ns, &window->step_ns,
+		      &window->limit_bytes) == 3
+		       ? RFS_ERR_OK
+		       : RFS_ERR_CORRUPT;
+}
+
 static enum rfs_err take_settings(char *line,
 				  struct manifest_settings *settings)
 {
@@ -439,6 +456,9 @@ static enum rfs_err take_settings(char *line,
 			err = take_client(value, settings);
 		if (strcmp(key, "plans") == 0)
 			err = take_plans(value, settings);
+		if (strcmp(key, "default_window") == 0)
+			err = take_default_window(value,
+						  &settings->default_window);
 		if (strcmp(key, "window") == 0 &&
 		    sscanf(value, "%" SCNd64 ",%" SCNd64, &settings->window_ns,
 			   &settings->step_ns) != 2)

@@ -12,8 +12,10 @@
  * and three octal digits. Times are nanoseconds since the epoch.
  *
  * Each quota is INODE,UID,BYTES,FILES, in the order of the inodes; a user's has
- * inode 0. Each `client` is NAME,KEY,SQUASH,UID,GID,ALLOW. Readers ignore
- * fields of that line which they do not know.
+ * inode 0. Each `client` is NAME,KEY,SQUASH,UID,GID,ALLOW. `window` is an
+ * administrator's window. `default_window` is NS,STEP,LIMIT, if they differ
+ * from those of init. Readers ignore fields of that line which they do not
+ * know.
  *
  * `from` is the log index of the backup that holds the content, and `at` where
  * that archive member begins: an incremental backup leaves out what an earlier
@@ -53,6 +55,12 @@ struct manifest_client {
 	char allow[1024];
 };
 
+struct manifest_default_window {
+	int64_t window_ns; /* 0 if the backup has no such setting */
+	int64_t step_ns;
+	uint64_t limit_bytes; /* 0 if there is no limit */
+};
+
 struct manifest_settings {
 	/* False in backups of earlier releases, which saved no settings. */
 	bool are_known;
@@ -68,6 +76,7 @@ struct manifest_settings {
 	/* The backup and snapshot schedules, as one packed protobuf message. */
 	uint8_t plans[2 * SCHEDULES_PART_BYTES];
 	size_t plans_bytes;
+	struct manifest_default_window default_window;
 };
 
 /* Offset, size and checksum of the data of one tar member in the archive. */

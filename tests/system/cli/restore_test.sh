@@ -132,6 +132,18 @@ b mkdir /tight && b quota set /tight files=20 &&
 	[ "$(cat "$W/n/tight/in/holes")" = mine ] && cmp "$W/m/team/large" "$W/n/tight/in/team/large"
 ok "a restore that ran out of space is continued, and replaces no changed file" $?
 
+c() { raftfs -d "$W/c" "$@"; }
+window_of() { "$1" snapshot window --json | tr -d ' \n' | sed -E 's/"(oldest_ns|bytes)":[0-9]*//g'; }
+raftfs cluster up --nodes 1 --dir "$W/c" --base-port $((PORT + 15)) >/dev/null 2>"$W/err" && week=$(window_of c) &&
+	c snapshot window default 30d bytes=500GiB >/dev/null && month=$(window_of c) && c backup "$W/c.tar" 2>"$W/err" &&
+	c snapshot window default >/dev/null && c restore --into /in "$W/c.tar" 2>"$W/err" &&
+	grep -q 'left out.*default window' "$W/err" && [ "$(window_of c)" = "$week" ] &&
+	c rm -r /in && c restore "$W/c.tar" 2>"$W/err" && [ "$(window_of c)" = "$month" ]
+ok "the default window gets its saved length and limit, but not by --into" $?
+c snapshot window default bytes=1GiB >/dev/null && own=$(window_of c) && c restore "$W/c.tar" 2>"$W/err" &&
+	grep -q 'keeps its own window' "$W/err" && [ "$(window_of c)" = "$own" ]
+ok "a limit that was chosen for the new cluster stays" $?
+
 # --- damage ---
 
 header_of() { grep -abo "$1" "$W/b.tar" | awk -F: '$1 % 512 == 0 { at = $1 } END { print at }'; }
