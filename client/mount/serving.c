@@ -242,15 +242,16 @@ static void detach(char *mountpoint)
 }
 
 /* Closes the device, and keeps its number. A pipe without a reader looks like
- * a device after the unmount. */
+ * a device after the unmount. Other threads poll that number, so the reader
+ * goes first. */
 static void close_device(int fd)
 {
 	int ends[2];
 
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return;
-	(void)dup3(ends[1], fd, O_CLOEXEC);
 	close(ends[0]);
+	(void)dup3(ends[1], fd, O_CLOEXEC);
 	close(ends[1]);
 }
 

@@ -146,9 +146,12 @@ terminate_twice() {
 attach commit=300 && waits signal terminate_twice && has_all signal
 ok "SIGTERM commits, and a second one does not cut that short" $?
 
-attach commit=300,timeout=2s && fill lost crash 1
-! umount "$M" 2>"$W/errors" && ! is_mounted "$M" &&
-	grep -qE "$M: not everything is committed: the last [0-9]+ changes" "$W/errors"
+# The helper's request comes late, while the mount's process is closing its device.
+closes_slowly=(strace -D -o /dev/null -e trace=dup3 -e inject=dup3:delay_exit=1s)
+! in_mode asan || closes_slowly=() # the leak checker cannot work in a traced process
+attach commit=300,timeout=2s "${closes_slowly[@]}" && fill lost crash 1
+! beside_mount strace -f -o /dev/null -e trace=sendto -e inject=sendto:delay_enter=300ms umount "$M" 2>"$W/errors" &&
+	! is_mounted "$M" && grep -qE "$M: not everything is committed: the last [0-9]+ changes" "$W/errors"
 ok "without a node, umount fails and says what is lost" $?
 logged "^<27>.*raftfs-mount\[[0-9]+\]: $M: not everything is committed"
 ok "also to syslog" $?
