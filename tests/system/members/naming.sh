@@ -6,6 +6,9 @@
 name_server=
 before_end() { [ -z "$name_server" ] || { kill -KILL "$name_server" && wait "$name_server"; } 2>/dev/null; }
 
+# A node with its own /etc would mount this in its own mount namespace, where the test cannot read its probes.
+mountpoint -q /sys/fs/bpf || mount -n -t bpf -o mode=700 bpf /sys/fs/bpf 2>/dev/null
+
 # The whole directory is mounted, so that a rename replaces a file in it.
 own_etc() { # N
 	local etc=$W/n$1/etc
