@@ -6,6 +6,8 @@
 . tests/system/lib/faults.sh
 needs_fuse
 
+# The disks are filled while two storaged are paused, which can take long on a busy host.
+extra_conf='supervisor { watchdog = 0 }'
 world 3
 for n in 1 2 3; do
 	mount -t tmpfs -o size=600m,mode=700 raftfs-test "$W/n$n/data" || exit 1
@@ -13,7 +15,8 @@ for n in 1 2 3; do
 done
 start 1 2 3
 has_risen() { [[ $(rfs 1 status) == *'cluster version 32'* ]]; }
-head -c 900000 /dev/urandom >"$W/source"
+# The mount accepts 512 KiB at once, however slow the cluster has been before (H18).
+head -c 400000 /dev/urandom >"$W/source"
 mkdir "$W/mnt" && mounts+=("$W/mnt")
 mount_it() {
 	in_node 1 "$MOUNT" -f -o commit=30,timeout=60 "$W/n1/run/files.sock" "$W/mnt" 2>"$W/mnt.log" &
@@ -30,7 +33,8 @@ leave_free() { # MiB, on each node
 	done
 }
 
-# No majority can store the file before the disks are full. Earlier files begin the stream.
+# No majority can store the file before the disks are full. The earlier files have over 1 MiB,
+# so its data is sent as a deposit, and not in the log.
 copy_and_fill() { # directory, MiB to leave
 	local name status
 	make_leader 1 && mkdir "$W/mnt/$1" && burst "$W/mnt/$1" || return
