@@ -34,7 +34,12 @@ SAN_FLAGS  = $(if $(SAN),-fsanitize=$(SAN) -fno-omit-frame-pointer \
 	-fno-sanitize-recover=all,)
 WARN       = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
 	-Wpointer-arith -Wundef -Wvla $(WERROR)
-ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE $(WARN) -I. -I$B -I$B/proto -pthread -fPIC \
+# C23, by the name that Debian 12's compilers know too. Since GCC 15, an initializer clears all
+# of a union only on request, and messages and records rely on that.
+ZERO_ALL  := -fzero-init-padding-bits=all
+LANGUAGE  := -std=gnu2x -D_GNU_SOURCE \
+	$(shell $(CC) $(ZERO_ALL) -E -x c /dev/null >/dev/null 2>&1 && echo $(ZERO_ALL))
+ALL_CFLAGS = $(LANGUAGE) $(WARN) -I. -I$B -I$B/proto -pthread -fPIC \
 	-MMD -MP $(SAN_FLAGS) $(CFLAGS) $(EXTRA_CFLAGS)
 ALL_LDFLAGS = -pthread $(SAN_FLAGS) $(LDFLAGS)
 LIBS       = -lprotobuf-c -lconfuse -lev -lsodium -lssl -lcrypto -llmdb \
@@ -207,8 +212,7 @@ SHIMS := $(patsubst tests/system/shim/%.c,$B/%.so,$(wildcard tests/system/shim/*
 all: $(SHIMS)
 $(SHIMS): $B/%.so: tests/system/shim/%.c
 	@mkdir -p $(@D)
-	$(call say,CC)$(CC) -std=gnu11 -D_GNU_SOURCE -O2 -fPIC -shared -Wall -Wextra $(WERROR) \
-		-o $@ $< -ldl
+	$(call say,CC)$(CC) $(LANGUAGE) -O2 -fPIC -shared -Wall -Wextra $(WERROR) -o $@ $< -ldl
 
 # The simulator: whole clusters of the same cores from one seed. Its parts are
 # an archive, so that tests of them can link it.

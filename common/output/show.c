@@ -89,7 +89,7 @@ const char *show_size(uint64_t bytes, bool human, char text[SHOW_SIZE_BYTES])
 
 const char *show_mode(uint32_t mode, char text[SHOW_MODE_BYTES])
 {
-	static const char types[16] = "?pc?d?b?-?l?s???";
+	static const char types[] = "?pc?d?b?-?l?s???";
 	static const char bits[] = "rwxrwxrwx";
 
 	text[0] = types[(mode & S_IFMT) >> 12];

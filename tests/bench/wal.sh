@@ -20,7 +20,7 @@ trap 'rm -rf "$D"' EXIT
 echo '#include <liburing.h>' | ${CC:-cc} -E -x c - >/dev/null 2>&1 ||
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
 		--no-install-recommends liburing-dev >/dev/null
-${CC:-cc} -std=gnu11 -D_GNU_SOURCE -O2 -Wall -Wextra -o "$B/bench/methods" \
+${CC:-cc} -std=gnu2x -D_GNU_SOURCE -O2 -Wall -Wextra -o "$B/bench/methods" \
 	tests/bench/wal/methods.c -luring
 echo "# $(stat -f -c %T "$D") on $(df --output=source "$D" | tail -n 1), kernel $(uname -r)"
 "$B/bench/methods" "$D" "${SECONDS_:-3}"

@@ -9,7 +9,7 @@ shift 2
 option="--extra-arg=-Xclang --extra-arg=-analyzer-config"
 # shellcheck disable=SC2086 # several words
 out=$(clang-tidy --quiet $option --extra-arg=-Xclang \
-	--extra-arg="mode=$depth" "$@" -- -std=gnu11 -D_GNU_SOURCE -I. \
+	--extra-arg="mode=$depth" "$@" -- -std=gnu2x -D_GNU_SOURCE -I. \
 	-I"$build" -I"$build/proto" 2>&1)
 status=$?
 printf '%s\n' "$out" | grep -E ': (warning|error):' && exit 1

@@ -431,7 +431,9 @@ def build(name):
     # The mutant's object stands before the archive that holds the original.
     at = link.index(program)
     link[at:at + 1] = [mutant, f'{mutant}.o']
-    flags = ['-std=gnu11', '-D_GNU_SOURCE', '-O2', '-w', '-pthread', '-I.', f'-I{B}', f'-I{B}/proto']
+    language = [word for word in command_for(f'{B}/common/check.o', 'common/check.c')
+                if word.startswith(('-std=', '-fzero-init'))]
+    flags = [*language, '-D_GNU_SOURCE', '-O2', '-w', '-pthread', '-I.', f'-I{B}', f'-I{B}/proto']
     for command in ([*CC, *flags, '-c', '-o', f'{mutant}.o', f'{mutant}.c'], link):
         if subprocess.run(command, check=False).returncode != 0:
             return None

@@ -46,7 +46,7 @@ static void what_is_told_is_heard(void **state)
 
 static void the_layout_is_as_drawn(void **state)
 {
-	static const uint8_t want[40] = "RFSX\4\3\2\1\1\2\3\4\5\6\7\10"
+	static const uint8_t want[] = "RFSX\4\3\2\1\1\2\3\4\5\6\7\10"
 					"\x18\x17\x16\x15\x14\x13\x12\x11"
 					"\x28\x27\x26\x25\x24\x23\x22\x21"
 					"\xfe\xff\xff\xff\xff\xff\xff\xff";
@@ -55,7 +55,7 @@ static void the_layout_is_as_drawn(void **state)
 	(void)state;
 	death_encode(&death, &key, image);
 	assert_int_equal(sizeof(image), 104);
-	assert_memory_equal(image, want, sizeof(want));
+	assert_memory_equal(image, want, sizeof(want) - 1);
 }
 
 static void every_flipped_bit_is_refused(void **state)
