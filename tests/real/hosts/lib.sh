@@ -27,8 +27,11 @@ must() { # what, command...
 	exit 1
 }
 
-copy_objects() { # directory: it gets the product's, from $B
+# Copies the product's objects from $B, but only if the compiler of the packages has made them.
+# Debian's linker turns some instructions of a newer assembler into wrong ones, without an error.
+copy_objects() { # directory
 	local dir
+	[ "$(command -v "${CC:-cc}")" -ef "$(command -v "$(uname -m)-linux-gnu-gcc")" ] || return 0
 	for dir in */; do
 		[ "$dir" = tests/ ] || [ ! -d "$B/$dir" ] || cp -a "$B/$dir" "$1"
 	done
