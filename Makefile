@@ -34,8 +34,8 @@ SAN_FLAGS  = $(if $(SAN),-fsanitize=$(SAN) -fno-omit-frame-pointer \
 	-fno-sanitize-recover=all,)
 WARN       = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
 	-Wpointer-arith -Wundef -Wvla $(WERROR)
-# C23, by the name that Debian 12's compilers know too. Since GCC 15, an initializer clears all
-# of a union only on request, and messages and records rely on that.
+# gnu2x is C23; Debian 12's compilers know only this name. Messages and records need `{0}` to
+# clear a whole union. GCC 15 and later do that only with ZERO_ALL, which older compilers refuse.
 ZERO_ALL  := -fzero-init-padding-bits=all
 LANGUAGE  := -std=gnu2x -D_GNU_SOURCE \
 	$(shell $(CC) $(ZERO_ALL) -E -x c /dev/null >/dev/null 2>&1 && echo $(ZERO_ALL))

@@ -33,8 +33,8 @@ leave_free() { # MiB, on each node
 	done
 }
 
-# No majority can store the file before the disks are full. The earlier files have over 1 MiB,
-# so its data is sent as a deposit, and not in the log.
+# No majority can store the file "new" before the disks are full. The earlier files have over 1 MiB
+# together, so the mount sends the data of "new" as a deposit, and not in the log.
 copy_and_fill() { # directory, MiB to leave
 	local name status
 	make_leader 1 && mkdir "$W/mnt/$1" && burst "$W/mnt/$1" || return

@@ -47,9 +47,9 @@ static void what_is_told_is_heard(void **state)
 static void the_layout_is_as_drawn(void **state)
 {
 	static const uint8_t want[] = "RFSX\4\3\2\1\1\2\3\4\5\6\7\10"
-					"\x18\x17\x16\x15\x14\x13\x12\x11"
-					"\x28\x27\x26\x25\x24\x23\x22\x21"
-					"\xfe\xff\xff\xff\xff\xff\xff\xff";
+				      "\x18\x17\x16\x15\x14\x13\x12\x11"
+				      "\x28\x27\x26\x25\x24\x23\x22\x21"
+				      "\xfe\xff\xff\xff\xff\xff\xff\xff";
 	uint8_t image[DEATH_BYTES];
 
 	(void)state;
