@@ -395,14 +395,6 @@ pid_t caller_parent(pid_t process)
 	return read_id(process, "\nPPid:");
 }
 
-bool caller_is_flock(pid_t process)
-{
-	char name[32];
-
-	return read_proc(process, "comm", 0, name, sizeof(name)) > 0 &&
-	       strcmp(name, "flock\n") == 0;
-}
-
 static bool has_kubelet_name(pid_t thread)
 {
 	char name[32];

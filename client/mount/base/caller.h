@@ -73,9 +73,6 @@ uid_t caller_user(pid_t process);
 /* Returns 0 if the process has no parent that the mount can see. */
 pid_t caller_parent(pid_t process);
 
-/* Returns true if the process runs flock(1). */
-bool caller_is_flock(pid_t process);
-
 /* Returns true if the thread's program is named like a kubelet, or like k3s or
  * MicroK8s, which contain a kubelet. */
 bool caller_is_kubelet(pid_t thread);

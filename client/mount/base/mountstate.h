@@ -110,7 +110,10 @@ struct mountstate_open {
 	/* The id of the last fsync request on this description that was
 	 * answered with an error. */
 	uint64_t told_by;
-	uint64_t unused[2];
+	/* For a directory: the process that opened it. The value may be wrong
+	 * if an earlier release has served the open. */
+	int32_t dir_opener;
+	uint32_t unused[3];
 	/* How many losses of written data the mount had counted when the field
 	 * `stop` was last updated. It is a copy of loss_cursor.count. */
 	_Atomic uint64_t loss_count;

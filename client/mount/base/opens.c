@@ -19,6 +19,7 @@ uint64_t opens_add(const struct mountstate_open *open)
 	record->ino = open->ino;
 	record->flags = open->flags;
 	record->opener = open->opener;
+	record->dir_opener = open->dir_opener;
 	record->is_dir = open->is_dir;
 	record->is_direct = open->is_direct;
 	record->opened_by = open->opened_by;
@@ -54,7 +55,7 @@ bool opens_describe(uint64_t handle, uint64_t *ino, int32_t *opener)
 
 	if (record != NULL) {
 		*ino = record->ino;
-		*opener = record->opener;
+		*opener = opens_opener(record);
 	}
 	pthread_mutex_unlock(&removing);
 	return record != NULL;

@@ -9,7 +9,8 @@
 #include "client/mount/base/mountstate.h"
 
 /* Adds a record, and returns its handle; 0 if there is no room. Only the fields
- * object, ino, flags, opener, opened_by and is_dir of *open are used. */
+ * object, ino, flags, opener, dir_opener, opened_by and is_dir of *open are
+ * used. */
 uint64_t opens_add(const struct mountstate_open *open);
 void opens_remove(uint64_t handle);
 
@@ -25,6 +26,11 @@ static inline void *opens_object(uint64_t handle)
 	const struct mountstate_open *record = opens_find(handle);
 
 	return record != NULL ? record->object : NULL;
+}
+
+static inline int32_t opens_opener(const struct mountstate_open *open)
+{
+	return open->is_dir ? open->dir_opener : open->opener;
 }
 
 /* Gets the inode and the opening process of a handle, even if another thread

@@ -1,11 +1,10 @@
 /* Names the file and the processes of a note. */
 #include "client/mount/lock/file_note.h"
 
-#include <dirent.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "client/mount/base/caller.h"
+#include "client/mount/base/kin.h"
 #include "client/mount/base/opens.h"
 #include "common/os/procinfo.h"
 
@@ -39,54 +38,6 @@ static bool assign(struct claim *claim, uint32_t pid, uint32_t now_sec)
 	return exists;
 }
 
-struct suspect {
-	uint64_t ino;
-	pid_t process;
-	bool is_opener;
-};
-
-static void match_opener(void *ctx, struct mountstate_open *open)
-{
-	struct suspect *suspect = ctx;
-
-	if (open->ino == suspect->ino && open->opener == suspect->process)
-		suspect->is_opener = true;
-}
-
-/* Has the process opened the file itself, or has a living ancestor? Then its
- * descriptor is probably that one. */
-static bool has_other_description(uint64_t ino, pid_t process)
-{
-	struct suspect suspect = {.ino = ino, .process = process};
-
-	for (; suspect.process > 1 && !suspect.is_opener;
-	     suspect.process = caller_parent(suspect.process))
-		opens_visit(match_opener, &suspect);
-	return suspect.is_opener;
-}
-
-/* 0: none can be seen. */
-static uint32_t find_heir(const struct file_note *note)
-{
-	DIR *processes = opendir("/proc");
-	const struct dirent *entry;
-	uint32_t heir = 0;
-
-	if (processes == NULL)
-		return 0;
-	while (heir == 0 && (entry = readdir(processes)) != NULL) {
-		const uint32_t pid = (uint32_t)strtoul(entry->d_name, NULL, 10);
-
-		if (pid != 0 &&
-		    caller_has_open((pid_t)pid, mountstate->head.device,
-				    note->ino) &&
-		    !has_other_description(note->ino, (pid_t)pid))
-			heir = pid;
-	}
-	closedir(processes);
-	return heir;
-}
-
 /* flock(1) may lock a descriptor of its shell, and end. */
 static struct claim name_claim(struct file_note *note,
 			       const struct file_claim *own, uint32_t now_sec)
@@ -101,7 +52,7 @@ static struct claim name_claim(struct file_note *note,
 		exists |= assign(&claim, (uint32_t)opener, now_sec);
 	if (!exists && claim.lock.pid != 0 && note->searches_left > 0) {
 		note->searches_left--;
-		if (assign(&claim, find_heir(note), now_sec))
+		if (assign(&claim, (uint32_t)kin_find_heir(note->ino), now_sec))
 			claim.uid = CLAIMS_NO_UID;
 	}
 	if (claim.uid == CLAIMS_NO_UID)
@@ -115,7 +66,7 @@ static void add_opener(void *ctx, struct mountstate_open *open)
 
 	if (open->ino != note->ino || note->count == note->count_max)
 		return;
-	const uint32_t pid = (uint32_t)open->opener;
+	const uint32_t pid = (uint32_t)opens_opener(open);
 
 	for (size_t i = 0; i < note->count; i++)
 		if (note->claims[i].claim.lock.pid == pid)
