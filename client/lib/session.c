@@ -601,6 +601,8 @@ static void bind_to_fence(struct raftfs *fs, struct call *call)
 {
 	pthread_mutex_lock(&fs->shared->channel.lock);
 	exchange_bind(&fs->shared->fences, call);
+	if (call->fence == 0 && exchange_changes_tree(call) && !call->persists)
+		call->fence = fs->fence;
 	pthread_mutex_unlock(&fs->shared->channel.lock);
 }
 

@@ -53,6 +53,10 @@ struct raftfs {
 	 * here, for the process that takes over after a crash. If the call's
 	 * own field `saved` is set, that one is used instead. */
 	struct saved_call *saved;
+	/* If not 0, the id of a session: a change of the file tree takes effect
+	 * only while the locks of that session last. A write-back of cached
+	 * data has its own fence instead. */
+	uint64_t fence;
 	/* receives the answer of each call; may be NULL */
 	struct answer *answer;
 	/* True if no program waits for the answer to a read yet, as in

@@ -280,6 +280,7 @@ static void close_mount(struct mount *mount)
 	end_fuse_session(mount);
 	leases_fini(&mount->leases);
 	inotify_thread_close(&serving.notify);
+	dir_flocks_fini(&mount->dir_flocks);
 	chunk_fds_fini(&mount->chunk_fds);
 	if (mount->cache.fs != NULL)
 		cache_fini(&mount->cache);

@@ -137,6 +137,15 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 	fuse_reply_err(req, rfs_err_errno(err));
 }
 
+bool mount_holds_up(fuse_req_t req, uint64_t ino, bool opens)
+{
+	const enum rfs_err err = mount_admit(req, opens);
+
+	if (err != RFS_ERR_OK)
+		mount_reply(req, "lock of a directory", ino, err);
+	return err != RFS_ERR_OK;
+}
+
 enum rfs_err mount_check(fuse_req_t req, const struct fuse_file_info *fi,
 			 enum loss_call call)
 {
@@ -303,6 +312,8 @@ void mount_destroy(void *userdata)
 	overlay_stop(&mount->overlay);
 	page_cache_stop(&mount->pages);
 	atime_stop(&mount->atime);
+	flock_mirrors_stop(&mount->mirrors);
+	dir_flocks_stop(&mount->dir_flocks);
 	locks_stop(&mount->locks);
 	gate_fini(&mount->leases);
 	deleg_stop(&mount->deleg);

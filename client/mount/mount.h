@@ -33,6 +33,8 @@
 #include "client/mount/delegation/deleg.h"
 #include "client/mount/lease/lend.h"
 #include "client/mount/lease/suspend.h"
+#include "client/mount/lock/dir_flocks.h"
+#include "client/mount/lock/flock_mirrors.h"
 #include "client/mount/lock/locks.h"
 #include "client/mount/cache/chunk_fds.h"
 #include "client/mount/file/orphans.h"
@@ -59,6 +61,8 @@ struct mount {
 	struct leases leases;
 	struct suspend suspend;
 	struct locks locks;
+	struct dir_flocks dir_flocks;
+	struct flock_mirrors mirrors;
 	struct fuse_session *session; /* for notifications to the kernel */
 	struct orphans orphans;
 	struct page_cache pages;
@@ -142,6 +146,23 @@ bool mount_set_aside(fuse_req_t req, enum rfs_err err);
  * gets EINTR after a signal. */
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
+
+/* Call before a request looks at names or content, or changes them. Returns an
+ * error for mount_reply() until the cluster has granted the locks on
+ * directories under which the caller works (M16). Set `opens` if the request
+ * opens an inode that the kernel has found by a path. */
+static inline enum rfs_err mount_admit(fuse_req_t req, bool opens)
+{
+	struct mount *mount = mount_of(req);
+
+	return dir_flocks_admit(&mount->dir_flocks, mount_request(req),
+				opens && (mount->leases.is_enabled ||
+					  mount->attr_timeout_s > 0));
+}
+
+/* Like mount_admit(), and passes an error to mount_reply(). Returns true in
+ * that case, and `req` has then been freed. */
+bool mount_holds_up(fuse_req_t req, uint64_t ino, bool opens);
 
 /* Returns an error if written data was lost, so that calls through the open
  * file `fi` must fail (F11); otherwise RFS_ERR_OK. `fi` may be NULL. A request

@@ -3,11 +3,13 @@
 #include "storaged/request/convert.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "proto/request_fields.h"
 #include "storaged/core/auth/acl.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
+#include "storaged/core/session/locks.h"
 
 /* The numbers of both lists are one, by design: kept by the compiler. */
 #define SAME(op)                                                               \
@@ -462,6 +464,12 @@ void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr)
 	attr->version = inode->version;
 	attr->xattr_bytes = inode->xattr_bytes;
 	attr->traits = (uint32_t)inode->traits;
+}
+
+void convert_show_locks(struct kv *kv, DistributedFs__FileAttr *attr)
+{
+	if (S_ISDIR(attr->mode) && locks_exist(kv, attr->ino))
+		attr->traits |= DISTRIBUTED_FS__TRAIT__TRAIT_LOCKED;
 }
 
 void convert_result(const struct machine_result *result,

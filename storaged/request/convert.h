@@ -45,6 +45,11 @@ uint32_t convert_overdraft_flags(const DistributedFs__FileRequest *request,
  * already be initialised. */
 void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr);
 
+/* Adds TRAIT_LOCKED if `attr` is a directory of the present tree that has
+ * locks. Mounts then know without a further request when to look for them
+ * (M16). */
+void convert_show_locks(struct kv *kv, DistributedFs__FileAttr *attr);
+
 /* Fills *reply with a command's result. *reply must already be initialised, and
  * its id is left unchanged. The reply points to *attr for the attributes, so
  * *attr must live as long as the reply. */

@@ -143,10 +143,9 @@ static enum call_need start(struct inflight *inflight,
 		return CALL_NEEDS_SESSION;
 	call->checked_in = inflight->session.id;
 	call->names_checked = 0;
-	if (!call->mutation || call->fence != 0 ||
-	    !fences_any_shut(fences, call->checked_in))
+	if (!call->mutation || !fences_any_shut(fences, call->checked_in))
 		return admit(inflight, call, now_ns);
-	if (request->op == OP(HOLD_LEASED))
+	if (request->op == OP(HOLD_LEASED) && call->fence == 0)
 		return end_with(call, RFS_ERR_LOCKED);
 	if (request->op == OP(LINK) &&
 	    is_shut(fences, call, request->target_ino))

@@ -54,6 +54,9 @@ struct request_entry {
 	bool is_killed;
 	int64_t look_raw_ns;  /* when its program's signals were last read */
 	int64_t aside_raw_ns; /* when it was last set aside; 0: never */
+	/* requests.lock_round when it began to wait for a lock; 0 if it does
+	 * not wait for one. */
+	uint64_t lock_round;
 	struct request_entry *prev, *next;
 };
 
@@ -66,6 +69,7 @@ static struct {
 	struct request_entry *to_repeat;
 	struct request_entry *aside; /* oldest first */
 	int64_t next_try_raw_ns;     /* of one of those */
+	uint64_t lock_round;	     /* requests_end_lock_waits() raises it */
 	struct worker_thread repeater;
 	int64_t paused_until_raw_ns;
 	uint64_t used_bodies; /* a bit for each */
@@ -79,7 +83,7 @@ static struct {
 	size_t left_count;
 	pid_t distrusted_process;
 	pid_t distrusted_thread;
-} requests = {.lock = PTHREAD_MUTEX_INITIALIZER};
+} requests = {.lock = PTHREAD_MUTEX_INITIALIZER, .lock_round = 1};
 
 /* gettid() of a thread that reads requests; else 0. */
 static _Thread_local pid_t worker_id;
@@ -273,9 +277,10 @@ static void enter(struct request_entry *entry, void *buffer)
 		.saved = &progress_of(entry)->call,
 	};
 	entry->wait = (struct holder_wait){
-		.is_known = entry->aside_raw_ns != 0,
+		.is_known = entry->aside_raw_ns != 0 && entry->lock_round == 0,
 		.is_last = ends_wait(entry),
 	};
+	entry->lock_round = 0;
 	if (entry->body != NULL)
 		entry->info.long_data = (const char *)entry->body +
 					sizeof(head) +
@@ -635,6 +640,38 @@ static bool are_bodies_scarce(void)
 	return count >= ASIDE_BODIES;
 }
 
+/* Under the lock. */
+static bool has_lock_answer(const struct request_entry *entry)
+{
+	return entry->lock_round != 0 &&
+	       entry->lock_round != requests.lock_round;
+}
+
+void requests_await_lock(const struct request_info *request)
+{
+	pthread_mutex_lock(&requests.lock);
+	struct request_entry *entry =
+		table_find(&requests.unanswered, request->id);
+
+	CHECK(entry != NULL);
+	entry->lock_round = requests.lock_round;
+	entry->wait.is_met = true;
+	pthread_mutex_unlock(&requests.lock);
+}
+
+void requests_end_lock_waits(void)
+{
+	struct request_entry *entry, *next;
+
+	pthread_mutex_lock(&requests.lock);
+	requests.lock_round++;
+	DL_FOREACH_SAFE (requests.aside, entry, next)
+		if (has_lock_answer(entry))
+			take_back(entry);
+	wake_reader();
+	pthread_mutex_unlock(&requests.lock);
+}
+
 /* A thread that closes its files after a fatal signal causes no INTERRUPT. */
 void requests_set_aside(uint64_t id, bool is_interrupted)
 {
@@ -655,7 +692,7 @@ void requests_set_aside(uint64_t id, bool is_interrupted)
 	entry->is_interrupted |= is_interrupted;
 	entry->aside_raw_ns = clock_raw_ns();
 	DL_APPEND(requests.aside, entry);
-	if (ends_wait(entry))
+	if (ends_wait(entry) || has_lock_answer(entry))
 		take_back(entry);
 	if (requests.repeater.turn == NULL)
 		worker_thread_init(&requests.repeater, repeat_due, NULL);

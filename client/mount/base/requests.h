@@ -86,6 +86,12 @@ ssize_t requests_reply(int fd, struct iovec *parts, int count);
  * reply. */
 void requests_set_aside(uint64_t id, bool is_interrupted);
 
+/* Records that the request must wait for a lock on a directory. The caller then
+ * fails it with TIMEDOUT, which sets it aside. requests_end_lock_waits() has
+ * all such requests served again at once. */
+void requests_await_lock(const struct request_info *request);
+void requests_end_lock_waits(void);
+
 /* --- a pause, to hand the mount over to a new process --- */
 
 /* Stops reading requests from the kernel until this raw time. 0 ends the pause.

@@ -226,6 +226,16 @@ bool cache_is_public(struct cache *cache, uint64_t dir)
 	       !(known.traits & DISTRIBUTED_FS__TRAIT__TRAIT_ACL);
 }
 
+bool cache_may_be_locked(struct cache *cache, uint64_t dir)
+{
+	struct known_attr known;
+	struct cache_rest rest;
+
+	return cache->table == NULL ||
+	       (find_attr(cache, dir, &known, &rest) &&
+		(known.traits & DISTRIBUTED_FS__TRAIT__TRAIT_LOCKED));
+}
+
 bool cache_known_name(struct cache *cache, uint64_t parent, const char *name,
 		      uint64_t *ino)
 {

@@ -111,6 +111,9 @@ RFS_MUST_USE bool cache_allows(struct cache *cache, struct raftfs *fs,
 /* Returns true if the cache shows that every user may search this directory.
  * Never asks the node. */
 RFS_MUST_USE bool cache_is_public(struct cache *cache, uint64_t dir);
+/* Returns true if the directory had locks when its attributes were last cached,
+ * or if nothing is ever cached. Never asks the node. */
+bool cache_may_be_locked(struct cache *cache, uint64_t dir);
 RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, struct raftfs *fs,
 					 uint64_t ino, char **target);
 RFS_MUST_USE enum rfs_err cache_getxattr(struct cache *cache, struct raftfs *fs,

@@ -78,37 +78,64 @@ void holders_move(struct holders *holders, uint64_t session)
 			holders->list[i].session = session;
 }
 
-/* Returns true if the holder's locks apply to the write. The locks of the
- * process that opened the description count too, which covers its children, its
- * mappings and its loop devices. */
-static bool concerns(const struct holder *holder,
-		     const struct holders_write *write)
+/* The locks of the process that opened the description count too, which covers
+ * its mappings and its loop devices. */
+static bool is_own(const struct holder *holder,
+		   const struct holders_change *change)
 {
-	if (holder->session == 0 ||
-	    (holder->last_handle != 0 && write->handle > holder->last_handle))
-		return false;
-	return holder->process == write->process ||
-	       holder->process == write->opener ||
-	       (holder->shared_handle != 0 &&
-		write->shares(write->ctx, write->process, holder));
+	return holder->process == change->process ||
+	       (change->handle != 0 && holder->process == change->opener);
+}
+
+static bool is_of_job(const struct holder *holder,
+		      const struct holders_kin *kin,
+		      const struct holders_change *change)
+{
+	return is_own(holder, change) ||
+	       kin->works_for(change->process, holder);
+}
+
+/* Returns the holder's verdict, in the form of holders_fence(). */
+static uint64_t fence_of(const struct holder *holder,
+			 const struct holders_kin *kin,
+			 const struct holders_change *change)
+{
+	if (holder->last_handle == 0)
+		return change->is_repeatable || is_of_job(holder, kin, change)
+			       ? holder->session
+			       : 0;
+	if (holder->lock_count > 0 && is_of_job(holder, kin, change) &&
+	    !kin->is_file_server(holder->process))
+		return HOLDERS_STOPPED;
+	const bool is_old =
+		change->handle != 0 && change->handle <= holder->last_handle;
+
+	return is_old && is_own(holder, change) ? HOLDERS_STALE : 0;
 }
 
 uint64_t holders_fence(const struct holders *holders,
-		       const struct holders_write *write)
+		       const struct holders_kin *kin,
+		       const struct holders_change *change)
 {
 	uint64_t fence = 0;
+	bool is_stale = false;
 
 	for (size_t i = 0; i < holders->used; i++) {
 		const struct holder *holder = &holders->list[i];
 
-		if (!concerns(holder, write))
+		/* A holder in the session of the fence can add nothing. */
+		if (holder->session == 0 ||
+		    (holder->session == fence && holder->last_handle == 0))
 			continue;
-		if (holder->last_handle != 0)
-			return HOLDERS_STOPPED;
-		if (fence == 0 || holder->session < fence)
-			fence = holder->session;
+		const uint64_t verdict = fence_of(holder, kin, change);
+
+		if (verdict == HOLDERS_STOPPED)
+			return verdict;
+		is_stale |= verdict == HOLDERS_STALE;
+		if (verdict != 0 && (fence == 0 || verdict < fence))
+			fence = verdict;
 	}
-	return fence;
+	return is_stale ? HOLDERS_STALE : fence;
 }
 
 void holders_resume(struct holders *holders)

@@ -1,10 +1,13 @@
 /* The processes that have exclusive locks, or have lost them (rule F37).
  *
- * A lock often guards other files than the locked one. So all writes of such a
- * process, a "holder", are bound to the session of its locks. After losing a
- * lock, the holder cannot write through the descriptions that were open until
- * then, also after an unlock. Later descriptions work, so that a server
- * recovers by itself.
+ * A lock often guards other files than the locked one. So all changes of such a
+ * process, a "holder", and of its children are bound to the session of its
+ * locks. If another host has taken a lock, these processes change nothing until
+ * the lock is released.
+ *
+ * After the release, and in a file server at once, only the descriptions fail
+ * that the holder had open at the loss. Later descriptions work, so that a
+ * server recovers by itself.
  *
  * Sessions and handles are numbers that only grow. Processes that the mount
  * cannot see all have the id 0, and count as one.
@@ -26,7 +29,10 @@
  * flock(2) lock, because other processes can inherit that lock. This is the
  * most such entries for one process. */
 #define HOLDERS_SHARED_MAX 4u
-#define HOLDERS_STOPPED	   UINT64_MAX
+/* Two results of holders_fence(). The change belongs to a job that still has a
+ * lost lock; or it uses a description that was open when a lock was lost. */
+#define HOLDERS_STOPPED UINT64_MAX
+#define HOLDERS_STALE	(UINT64_MAX - 1)
 
 struct holder {
 	/* The session of the locks; 0 if this entry is free. */
@@ -47,14 +53,25 @@ struct holders {
 	struct holder list[HOLDERS_MAX];
 };
 
-struct holders_write {
+/* Questions about processes. They are slow, so they are asked only if the
+ * answer matters. */
+struct holders_kin {
+	/* Returns true if the process is a child of the holder, or shares the
+	 * open file description that has the holder's flock(2) lock. */
+	bool (*works_for)(int32_t process, const struct holder *holder);
+	bool (*is_file_server)(int32_t process);
+};
+
+struct holders_change {
 	int32_t process;
-	int32_t opener; /* the process that opened the description */
+	/* The description through which the change is made, and the process
+	 * that opened it. `handle` is 0 if there is no description. */
 	uint64_t handle;
-	/* Returns true if `process` has inherited the open file description
-	 * that has this holder's flock(2) lock. */
-	bool (*shares)(void *ctx, int32_t process, const struct holder *holder);
-	void *ctx;
+	int32_t opener;
+	/* The caller can ask again if the fence refuses the change. Such a
+	 * change gets the fence of any holder, which saves the search for its
+	 * job. */
+	bool is_repeatable;
 };
 
 /* Counts one more exclusive lock of the process, until holders_release().
@@ -70,11 +87,11 @@ void holders_lose(struct holder *holder, uint64_t last_handle);
 /* Moves all holders that have lost no lock to this new session. */
 void holders_move(struct holders *holders, uint64_t session);
 
-/* Returns the session in which the write must take effect, or 0 if any session
- * will do. Returns HOLDERS_STOPPED if the write must fail, because a lock is
- * lost. */
+/* Returns the session in which the change must take effect, or 0 if any session
+ * will do. Returns HOLDERS_STOPPED or HOLDERS_STALE if the change must fail. */
 uint64_t holders_fence(const struct holders *holders,
-		       const struct holders_write *write);
+		       const struct holders_kin *kin,
+		       const struct holders_change *change);
 
 /* Frees the entry of a holder that has no locks, and whose descriptions are
  * closed. */

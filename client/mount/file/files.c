@@ -441,6 +441,8 @@ enum rfs_err files_write(struct files *files, struct raftfs *fs,
 	const enum rfs_err err = write_cache_write(&file->cache, fs, write);
 
 	file->writers.busy--;
+	if (write->session != 0)
+		file->is_guarded = true;
 	if (err == RFS_ERR_OK && write->through &&
 	    write_cache_since(&file->cache) == 0)
 		headroom_succeeded(&file->headroom, loss_count);
@@ -646,6 +648,39 @@ bool files_commit(struct files *files, struct raftfs *fs, unsigned int *lost)
 	return drain_each(files, fs, false, lost);
 }
 
+/* The mark stays until the file has no cached data, because another thread may
+ * release another lock meanwhile. */
+static bool commit_if_guarded(struct file *file, struct raftfs *fs)
+{
+	if (!file->is_guarded)
+		return true;
+	if (write_cache_since(&file->cache) != 0 &&
+	    write_cache_drain(&file->cache, fs) == RFS_ERR_TIMEDOUT)
+		return false;
+	file->is_guarded = false;
+	if (write_cache_since(&file->cache) != 0)
+		file->is_guarded = true;
+	return true;
+}
+
+bool files_commit_guarded(struct files *files, struct raftfs *fs)
+{
+	uint64_t *inos;
+	const size_t count = files_list(files, &inos);
+	bool is_done = inos != NULL;
+
+	for (size_t i = 0; i < count && is_done; i++) {
+		struct file *file = use(files, inos[i]);
+
+		if (file == NULL)
+			continue;
+		is_done = commit_if_guarded(file, fs);
+		unuse(files, file);
+	}
+	free(inos);
+	return is_done;
+}
+
 bool files_commit_left(struct files *files, struct raftfs *fs)
 {
 	const uint64_t left_count = files->left_count;
@@ -727,17 +762,23 @@ enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs)
 	return err;
 }
 
-/* A writer may have shared the lock of a process that has ended since. So with
- * a lost holder, only the file's own lock shows that its data is safe. */
+/* A writer that has ended may have worked for a lost holder. Then only the
+ * file's own lock shows that its data is safe. */
 static bool is_spared(struct files *files, const struct file *file,
 		      bool is_locked)
 {
+	bool are_alive = true;
+
 	if (!stops_is_lost_holder(&files->stops, LOSSES_ANYBODY))
 		return true;
-	for (unsigned int i = 0; i < file->writers.count; i++)
-		if (stops_is_lost_holder(&files->stops, file->writers.list[i]))
+	for (unsigned int i = 0; i < file->writers.count; i++) {
+		const pid_t writer = file->writers.list[i];
+
+		if (stops_is_lost_holder(&files->stops, writer))
 			return false;
-	return is_locked;
+		are_alive &= caller_is_alive(writer);
+	}
+	return are_alive || is_locked;
 }
 
 void files_move_fence(struct files *files, const struct session_change *change,

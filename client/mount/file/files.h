@@ -60,6 +60,9 @@ struct file {
 	struct headroom headroom;
 	struct files *files;
 	struct file_writers writers;
+	/* A program has written to the file under a lock, perhaps another
+	 * file's, since files_commit_guarded() last committed it. */
+	_Atomic bool is_guarded;
 	pthread_mutex_t lock; /* protects the field below */
 	/* True if the cluster keeps the file for this session even when it has
 	 * no name any more. */
@@ -186,6 +189,10 @@ bool files_is_writer(struct handle *handle, pid_t process);
 /* Returns true if the file's cached data cannot be committed until another host
  * returns its delegation (M11). */
 bool files_is_held_up(struct files *files, uint64_t ino);
+
+/* Commits the cached data that programs have written under any lock (F21).
+ * Returns false after a time-out. */
+RFS_MUST_USE bool files_commit_guarded(struct files *files, struct raftfs *fs);
 
 /* If files_have_left_writes() is true, commits the cached data of all files.
  * Returns false if that data is still uncommitted. */

@@ -26,24 +26,6 @@ struct stops_effects {
 	void *ctx;
 };
 
-#define STOPS_LINEAGES	  64u
-#define STOPS_GENERATIONS 16u
-
-/* What /proc says about a process that writes: its ancestors, and which
- * flock(2) locks it has inherited. This is cached until until_raw_ns. */
-struct stops_lineage {
-	int64_t until_raw_ns;
-	/* The process, its parent, and so on; ended by 0. */
-	pid_t line[STOPS_GENERATIONS];
-	struct {
-		uint64_t handle;
-		bool is_shared;
-	} locks[HOLDERS_SHARED_MAX];
-	/* The number of locks examined for this process so far. `locks` is a
-	 * ring of the latest results. */
-	unsigned int lock_count;
-};
-
 struct stops_inos {
 	uint64_t *inos;
 	size_t count, room;
@@ -65,7 +47,6 @@ struct stops {
 	 * has seen. */
 	pthread_mutex_t lock;
 	struct losses losses;
-	struct stops_lineage lineages[STOPS_LINEAGES];
 	/* The inodes that stops_list() returns, as of the last run of
 	 * `sweeper`. */
 	struct stops_inos listed;
@@ -135,15 +116,19 @@ void stops_release_holder(struct stops *stops, struct holder *holder);
 void stops_lose_holder(struct stops *stops, struct holder *holder);
 void stops_move_holders(struct stops *stops, uint64_t session);
 
-/* Returns true if this process has lost an exclusive lock. With LOSSES_ANYBODY,
- * returns true if any process has. */
+/* Returns true if the process has lost an exclusive lock, or works for a
+ * process that has. With LOSSES_ANYBODY, returns true if any process has. */
 bool stops_is_lost_holder(struct stops *stops, pid_t process);
 
-/* Sets *fence to the session in which a change through this description must
- * take effect, or to 0 if any session will do. Returns STALE if the process has
- * lost a lock; that error makes nfs-ganesha close a descriptor that it has
- * cached. If may_wait is set and the session may have ended, this function asks
- * the cluster. */
+/* Sets *fence to the session in which a change of `process` must take effect,
+ * or to 0 if any session will do. `open` is the description through which the
+ * change is made. Without `open` and may_wait, the fence may be that of other
+ * jobs' locks. If it refuses the change, call again with may_wait.
+ *
+ * Returns IO if the process works under a lost lock. Returns STALE if the
+ * description was open when the process lost a lock; that error makes
+ * nfs-ganesha close a descriptor that it has cached. If may_wait is set and the
+ * session may have ended, this function asks the cluster. */
 RFS_MUST_USE enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
 				      const struct mountstate_open *open,
 				      pid_t process, bool may_wait,

@@ -47,6 +47,13 @@ struct request {
 	uint64_t handle;
 	uint32_t begun_sec;
 	bool *served; /* of a close that still waits; under locks->lock */
+	/* These two are set for a request of locks_take(). */
+	void (*answer)(void *ctx, enum rfs_err err);
+	void *ctx;
+};
+
+struct locks_wait {
+	struct request request;
 };
 
 /* All but `file` is under locks->lock. */
@@ -115,6 +122,11 @@ static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 		free(entry);
 		return NULL;
 	}
+	struct inodes_entry *dir = inodes_lock_dir(locks->inodes, ino);
+
+	entry->file.is_directory = dir != NULL;
+	if (dir != NULL)
+		inodes_unlock(locks->inodes, dir);
 	entry->locks = locks;
 	pthread_cond_init(&entry->woken, NULL);
 	start(locks);
@@ -409,6 +421,8 @@ static void answer(struct request *request, uint64_t ino)
 		reply_found(req, base);
 	else if (req != NULL)
 		fuse_reply_err(req, errno_of(base->err));
+	else if (request->answer != NULL)
+		request->answer(request->ctx, base->err);
 	free(request);
 }
 
@@ -599,6 +613,8 @@ static void interrupt(const struct request *request)
 {
 	const struct owner *owner = &request->locks->fs->shared->owner;
 
+	if (request->req == NULL)
+		return;
 	fuse_req_interrupt_func(request->req, NULL, NULL);
 	fuse_reply_err(request->req, owner_is_stopped(owner) ? EIO : EINTR);
 }
@@ -742,6 +758,17 @@ static struct request *new_request(struct locks *locks,
 	return request;
 }
 
+/* Under locks->lock. Leaves the request to the file's thread. */
+static void enqueue(struct request *request)
+{
+	request->base.has_ranges =
+		request->base.blocks &&
+		may_have_ranges(request->locks, &request->base.lock);
+	request->begun_sec = caller_now_sec();
+	DL_APPEND(request->entry->incoming, &request->base);
+	kick(request->entry);
+}
+
 /* Under locks->lock, which may be given up meanwhile. True: the request has
  * ended, and answer() is due. Otherwise the file's thread has it. */
 static bool submit(struct request *request)
@@ -767,12 +794,7 @@ static bool submit(struct request *request)
 	} else {
 		if (is_quick)
 			end_granting(entry);
-		request->base.has_ranges =
-			request->base.blocks &&
-			may_have_ranges(locks, &request->base.lock);
-		request->begun_sec = caller_now_sec();
-		DL_APPEND(entry->incoming, &request->base);
-		kick(entry);
+		enqueue(request);
 	}
 	if (is_quick)
 		put_down(entry);
@@ -876,6 +898,76 @@ void locks_close(struct locks *locks, uint64_t ino,
 	pthread_mutex_unlock(&locks->lock);
 }
 
+/* --- locks that the kernel has granted by itself --- */
+
+struct locks_wait *locks_take(struct locks *locks,
+			      const struct locks_taker *taker)
+{
+	struct request *request = new_request(
+		locks, &(struct lockfile_request){.op = LOCKFILE_TAKE,
+						  .lock = taker->lock,
+						  .blocks = true});
+
+	request->asker.uid = taker->uid;
+	request->handle = taker->handle;
+	request->answer = taker->answer;
+	request->ctx = taker->ctx;
+	pthread_mutex_lock(&locks->lock);
+	request->entry = find_or_add(locks, taker->ino);
+	CHECK(request->entry != NULL);
+	note_locker(request);
+	enqueue(request);
+	pthread_mutex_unlock(&locks->lock);
+	return (struct locks_wait *)request;
+}
+
+void locks_cancel(struct locks_wait *wait)
+{
+	struct request *request = &wait->request;
+
+	pthread_mutex_lock(&request->locks->lock);
+	if (lockfile_signal(&request->base))
+		kick(request->entry);
+	pthread_mutex_unlock(&request->locks->lock);
+}
+
+void locks_release(struct locks *locks, uint64_t ino, const struct lock *lock)
+{
+	const bool sends_first = locks->writer.has_unsent(locks->writer.ctx);
+
+	pthread_mutex_lock(&locks->lock);
+	struct locks_entry *entry = find(locks, ino);
+	struct locker *locker = entry != NULL ? find_locker(entry, lock) : NULL;
+
+	if (locker != NULL) {
+		DL_DELETE(entry->lockers, locker);
+		if (locker->was_granted)
+			end_owner(entry, locker, false, sends_first);
+		free_locker(locks, locker);
+	}
+	pthread_mutex_unlock(&locks->lock);
+}
+
+enum flock_mode locks_mode_of(struct locks *locks, uint64_t ino,
+			      const struct lock *lock)
+{
+	struct locktable table = {.count = 0};
+
+	pthread_mutex_lock(&locks->lock);
+	const struct locks_entry *entry = find(locks, ino);
+
+	if (entry != NULL)
+		saved_locks_read(&entry->saved, &table);
+	pthread_mutex_unlock(&locks->lock);
+	const struct lock *own = locktable_find_own(&table, lock, false);
+	const enum flock_mode mode = own == NULL      ? FLOCK_NONE
+				     : own->exclusive ? FLOCK_EXCLUSIVE
+						      : FLOCK_SHARED;
+
+	locktable_fini(&table);
+	return mode;
+}
+
 /* --- the end of a session --- */
 
 /* Under locks->lock, which may be given up meanwhile. Fills in the call, and
@@ -929,6 +1021,26 @@ enum rfs_err locks_reclaim_file(struct locks *locks, struct raftfs *fs,
 	return err;
 }
 
+/* A process may lose one lock and keep another. Its entry in the old session
+ * then counts only the lost lock, so that the stop ends with that lock. */
+static void move_holders(struct locks_entry *entry, uint64_t session)
+{
+	const struct locks_holders *holders = &entry->locks->holders;
+	struct locker *locker;
+
+	DL_FOREACH (entry->lockers, locker) {
+		if (locker->holder == NULL)
+			continue;
+		const struct lock lock = {
+			.pid = (uint32_t)locker->holder->process,
+			.kind = locker->kind};
+
+		release_holder(entry->locks, locker);
+		locker->holder = holders->add(holders->ctx, &lock,
+					      locker->saved.handle, session);
+	}
+}
+
 void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
 		  enum locks_outcome outcome)
 {
@@ -941,6 +1053,7 @@ void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
 		entry->file.heir = session;
 		saved_locks_move(&entry->saved, session);
 		session_move_fence(locks->fs, ino, session);
+		move_holders(entry, session);
 	} else if (entry != NULL && outcome == LOCKS_LOST) {
 		DL_FOREACH (entry->lockers, locker)
 			if (locker->holder != NULL)

@@ -22,6 +22,7 @@
 #include "client/mount/core/lockfile.h"
 #include "client/mount/base/recall_listener.h"
 #include "client/mount/lock/file_note.h"
+#include "client/mount/lock/flock_probe.h"
 #include "common/table.h"
 
 /* write() commits all data that was written to the file, also through mappings.
@@ -101,6 +102,9 @@ enum locks_outcome {
 	LOCKS_NONE, /* the previous session had no lock on the file */
 	LOCKS_KEPT,
 	LOCKS_LOST,
+	/* The file had no name, and has ended with the session. No other client
+	 * has its locks, so their holders may go on with other files. */
+	LOCKS_GONE,
 	/* No program had a lock on the file. But mapped pages that were changed
 	 * under an earlier lock were still unsent, and are lost. */
 	LOCKS_PAGES_LOST,
@@ -156,5 +160,32 @@ bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum);
  * op, lock and blocks of *asked are used. `handle` is that of the open file. */
 void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
 	       uint64_t handle, const struct lockfile_request *asked);
+
+/* --- locks on directories, which come without a request (dir_flocks.h) --- */
+
+struct locks_taker {
+	uint64_t ino;
+	uint64_t handle; /* of the description that has the kernel's lock */
+	uid_t uid;
+	struct lock lock;
+	/* Gets the result, on another thread and without a mutex. It is not
+	 * called after locks_stop(). */
+	void (*answer)(void *ctx, enum rfs_err err);
+	void *ctx;
+};
+
+/* Begins to wait for a lock. The result is valid until taker->answer() returns.
+ * locks_cancel() makes the wait end with LOCKED, unless the lock comes first.
+ */
+struct locks_wait;
+struct locks_wait *locks_take(struct locks *locks,
+			      const struct locks_taker *taker);
+void locks_cancel(struct locks_wait *wait);
+
+/* These two concern the lock that lock->owner has. The first begins to release
+ * it, and the second returns its mode. Neither waits. */
+void locks_release(struct locks *locks, uint64_t ino, const struct lock *lock);
+enum flock_mode locks_mode_of(struct locks *locks, uint64_t ino,
+			      const struct lock *lock);
 
 #endif

@@ -64,7 +64,8 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	struct lend lend;
 
 	if (refuse_stopped(req, fi) ||
-	    (fi == NULL && holder_waits_stop_walk(req)))
+	    (fi == NULL ? holder_waits_stop_walk(req)
+			: mount_holds_up(req, ino, false)))
 		return;
 	if (fi != NULL)
 		page_cache_expect_reply(&mount->pages, ino);

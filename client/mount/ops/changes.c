@@ -100,7 +100,7 @@ struct change_set changes_set_of(const struct change *change)
 			 .atime_ns = command->atime_ns,
 			 .mtime_ns = command->mtime_ns},
 		.set = command->set_mask,
-		.fence = change->fence,
+		.fence = change->open != NULL ? change->fence : 0,
 		/* The kernel names a description only in ftruncate(2). */
 		.by_descriptor = change->fi != NULL &&
 				 change->kind->reply == CHANGE_REPLY_ATTR,
@@ -111,7 +111,7 @@ struct change_set changes_set_of(const struct change *change)
 
 /* A copy may take several commands, and an unnamed file cannot be found again.
  * Both can be repeated without harm. */
-static enum rfs_err at_node(struct change *change)
+static enum rfs_err send_once(struct change *change)
 {
 	const enum command_op op = change->command.op;
 	struct raftfs fs = session_noting(change->fs, &change->answer);
@@ -119,17 +119,41 @@ static enum rfs_err at_node(struct change *change)
 	change->is_at_node = true;
 	if (op != COMMAND_COPY && op != COMMAND_MAKE_UNNAMED)
 		fs.saved = change->saved;
+	if (change->open == NULL)
+		fs.fence = change->fence;
 	return change->kind->at_node(change, &fs);
+}
+
+static enum rfs_err find_job_fence(struct change *change, bool is_exact)
+{
+	change->fence = 0;
+	if (mountstate->holders.used == 0)
+		return RFS_ERR_OK;
+	return stops_fence(&change->mount->files.stops, change->fs, NULL,
+			   caller_process(change->fs->asker.thread), is_exact,
+			   &change->fence);
+}
+
+/* A change without a description first has the fence of any job's lock. If that
+ * fence has refused the change, the lost lock may be another job's (F37). */
+static enum rfs_err at_node(struct change *change)
+{
+	enum rfs_err err = send_once(change);
+
+	if (err != RFS_ERR_IO || change->open != NULL || change->fence == 0 ||
+	    !session_is_superseded(change->fs, change->fence))
+		return err;
+	err = find_job_fence(change, true);
+	return err != RFS_ERR_OK ? err : send_once(change);
 }
 
 static struct deleg_origin origin_of(const struct change *change)
 {
 	struct locks *locks = &change->mount->locks;
+	const uint64_t of_file = locks_session(locks, change->command.ino);
 
 	return (struct deleg_origin){
-		.fence = change->fence != 0
-				 ? change->fence
-				 : locks_session(locks, change->command.ino),
+		.fence = of_file != 0 ? of_file : change->fence,
 		.is_background = change->fi != NULL && change->fi->writepage,
 		.request = change->saved,
 	};
@@ -261,8 +285,9 @@ enum rfs_err changes_find_fence(struct change *change)
 	const struct mountstate_open *open = change->open;
 	struct mount *mount = change->mount;
 
-	if (open == NULL ||
-	    (mount->locks.count == 0 && mountstate->holders.used == 0))
+	if (open == NULL)
+		return find_job_fence(change, false);
+	if (mount->locks.count == 0 && mountstate->holders.used == 0)
 		return RFS_ERR_OK;
 	const bool may_wait = !change->fi->writepage;
 	enum rfs_err err =
@@ -295,6 +320,9 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 	change->process = process_of(change);
 	err = changes_unless_stopped(change,
 				     unknown != RFS_ERR_OK ? unknown : err);
+	if (err == RFS_ERR_OK && !was_done && change->fs->asker.wait != NULL)
+		err = mount_admit(change->req,
+				  kind->reply == CHANGE_REPLY_OPEN);
 	if (err == RFS_ERR_OK && !was_done)
 		err = changes_find_fence(change);
 	/* The names of a change that is done are not those that it expects. */

@@ -21,9 +21,11 @@
  * looked them up, so only a name that is known to be current gets attributes.
  */
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "client/lib/session.h"
 #include "client/mount/delegation/deleg_acquire.h"
@@ -32,6 +34,7 @@
 #include "client/mount/ops/dir_ahead.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
+#include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/subdir.h"
 #include "common/check.h"
@@ -91,6 +94,7 @@ struct dir {
 	bool is_hashed;	    /* the list is whole, and its offsets are HASHED */
 	uint64_t index;	    /* of the answer that began the list; 0: unknown */
 	bool end;
+	_Atomic bool is_listed; /* the kernel has asked for names */
 	struct mountstate_note *note;
 	struct dir_start *inherited; /* from an earlier process; NULL: none */
 	size_t inherited_count;	     /* of its offsets */
@@ -147,36 +151,75 @@ static void close_dir(struct dir *dir, uint64_t handle)
 	free(dir);
 }
 
+/* Closes a description that dir_flocks_opened() has seen. */
+static void close_watched(struct mount *mount, uint64_t handle)
+{
+	const struct mountstate_open *open = opens_find(handle);
+
+	if (open == NULL)
+		return;
+	struct dir *dir = open->object;
+	const uint64_t ino = open->ino;
+	const bool is_mirror = open->dir_opener == getpid();
+
+	dir_flocks_closed(&mount->dir_flocks, open, dir->is_listed);
+	close_dir(dir, handle);
+	if (!is_mirror)
+		flock_mirrors_closed(&mount->mirrors, ino);
+}
+
+/* The mount's own opens are those of its mirrors. */
+static enum rfs_err add_description(fuse_req_t req, uint64_t ino,
+				    struct fuse_file_info *fi)
+{
+	struct mount *mount = mount_of(req);
+	const struct request_info *request = mount_request(req);
+	struct dir *dir = new_dir();
+	const struct mountstate_open open = {
+		.object = dir,
+		.ino = ino,
+		.flags = (uint32_t)fi->flags,
+		.is_dir = true,
+		.opened_by = request->id,
+		.dir_opener = caller_process(request->caller.thread),
+	};
+	enum rfs_err err = RFS_ERR_NOMEM;
+
+	fi->fh = dir != NULL ? opens_add(&open) : 0;
+	if (fi->fh != 0)
+		err = open.dir_opener == getpid() || pastino_is(ino)
+			      ? RFS_ERR_OK
+			      : flock_mirrors_open(&mount->mirrors, request,
+						   ino,
+						   cache_may_be_locked(
+							   &mount->cache, ino));
+	if (err != RFS_ERR_OK)
+		close_dir(dir, fi->fh);
+	return err;
+}
+
 void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
 
+	if (mount_holds_up(req, ino, true))
+		return;
 	deleg_acquire_met(&mount->deleg, &fs, ino);
-	const enum rfs_err err = mount_getattr(mount, &fs, ino, &attr);
+	enum rfs_err err = mount_getattr(mount, &fs, ino, &attr);
 
+	if (err == RFS_ERR_OK)
+		err = add_description(req, ino, fi);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "opendir", ino, err);
 		return;
 	}
-	struct dir *dir = new_dir();
-	const struct mountstate_open open = {.object = dir,
-					     .ino = ino,
-					     .is_dir = true,
-					     .opened_by =
-						     mount_request(req)->id};
-
-	fi->fh = dir != NULL ? opens_add(&open) : 0;
-	if (fi->fh == 0) {
-		close_dir(dir, 0);
-		mount_reply(req, "opendir", ino, RFS_ERR_NOMEM);
-		return;
-	}
 	stops_open(&mount->files.stops, opens_find(fi->fh));
+	dir_flocks_opened(&mount->dir_flocks, opens_find(fi->fh), &fs.asker);
 	deleg_acquire_opened(&mount->deleg, &fs, ino, fi->fh);
 	if (fuse_reply_open(req, fi) == -ENOENT)
-		close_dir(dir, fi->fh);
+		close_watched(mount, fi->fh);
 }
 
 void dir_resume(struct mountstate_open *record)
@@ -207,7 +250,7 @@ void dir_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct mount *mount = fuse_req_userdata(req);
 
 	deleg_acquire_closed(&mount->deleg, ino, fi->fh);
-	close_dir(dir_of(fi), fi->fh);
+	close_watched(mount, fi->fh);
 	fuse_reply_err(req, 0);
 }
 
@@ -898,6 +941,11 @@ static void read_any(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 			    .handle = fi->fh,
 			    .bytes = bytes,
 			    .plus = plus};
+
+	if (!atomic_exchange(&dir_of(fi)->is_listed, true))
+		dir_flocks_listed(&fill.mount->dir_flocks, opens_find(fi->fh));
+	if (mount_holds_up(req, ino, false))
+		return;
 	enum rfs_err err = list(&fill, dir_of(fi), offset);
 
 	if (err == RFS_ERR_OK)

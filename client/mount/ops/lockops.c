@@ -12,8 +12,8 @@
 
 /* FUSE has one way to have dirty pages written: to drop them. A file that is
  * not open is not mapped. The lock stays until the data is committed or lost,
- * also data that a program has left in another file (F33), and with -o commit
- * everything else (F51). */
+ * also data in other files that was written under a lock (F21) or that a
+ * program has left (F33), and with -o commit everything else (F51). */
 static void write_mapped(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
@@ -21,6 +21,7 @@ static void write_mapped(void *ctx, uint64_t ino)
 	if (files_is_open(&mount->files, ino))
 		data_forget_pages(mount, ino);
 	while (files_show(&mount->files, mount->fs, ino) != RFS_ERR_OK ||
+	       !files_commit_guarded(&mount->files, mount->fs) ||
 	       !files_commit_left(&mount->files, mount->fs) ||
 	       commit_before_unlock(mount, mount->fs) == RFS_ERR_TIMEDOUT)
 		continue;
@@ -106,6 +107,8 @@ void lockops_init(struct mount *mount)
 	mount->locks.holders = (struct locks_holders){
 		add_holder, release_holder, lose_holder, mount};
 	mount->locks.reply_granted = reply_granted;
+	dir_flocks_init(&mount->dir_flocks, &mount->locks);
+	flock_mirrors_init(&mount->mirrors, mount->fs, &mount->inodes);
 }
 
 /* --- requests --- */

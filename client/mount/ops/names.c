@@ -20,6 +20,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	struct lend lend;
 
 	if (dentries_leave_proxy(req, parent) ||
+	    mount_holds_up(req, parent, false) ||
 	    exports_lookup(req, parent, name))
 		return;
 	deleg_acquire_named(&mount->deleg, &fs, parent, name);

@@ -16,14 +16,18 @@ struct reclaimed {
 /* A file that has no name ends with its session, so nobody took its locks. But
  * others still find a file whose removal is unsent. */
 static enum rfs_err count_if_taken(struct files *files, struct raftfs *fs,
-				   uint64_t ino, struct reclaimed *all)
+				   struct reclaimed *all, size_t index)
 {
+	const uint64_t ino = all->inos[index];
 	uint64_t version;
 	const enum rfs_err err = files_is_nameless(files, ino)
 					 ? session_version(fs, ino, &version)
 					 : RFS_ERR_OK;
 
-	all->taken_count += err != RFS_ERR_NOENT;
+	if (err == RFS_ERR_NOENT)
+		all->outcomes[index] = LOCKS_GONE;
+	else
+		all->taken_count++;
 	return lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION
 		       ? err
 		       : RFS_ERR_OK;
@@ -45,7 +49,7 @@ static enum rfs_err reclaim_all(struct locks *locks, struct files *files,
 		if (*outcome == LOCKS_LOST || *outcome == LOCKS_PAGES_LOST)
 			change->keeps_all = false;
 		if (*outcome == LOCKS_LOST && err == RFS_ERR_OK)
-			err = count_if_taken(files, fs, all->inos[i], all);
+			err = count_if_taken(files, fs, all, i);
 	}
 	return err;
 }
@@ -77,7 +81,7 @@ static void move_all(struct locks *locks, struct files *files,
 	if (all->taken_count > 0)
 		log_error("locks of %u files are lost: another client has "
 			  "taken them during an outage; programs that had "
-			  "them get EIO",
+			  "them get EIO until they unlock or end",
 			  all->taken_count);
 }
 

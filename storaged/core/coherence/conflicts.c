@@ -15,6 +15,7 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/meta.h"
+#include "storaged/core/session/locks.h"
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/record/deferred.h"
 
@@ -367,6 +368,10 @@ static void touch_inode(struct conflicts *limbo, struct kv *kv)
 static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 {
 	switch (limbo->command.op) {
+	case COMMAND_LOCK:
+		if (locks_are_shown(kv, limbo->command.ino))
+			touch(limbo, limbo->command.ino, TOUCH_STAT);
+		return;
 	case COMMAND_NOOP:
 	case COMMAND_REAP:
 	case COMMAND_OPEN_SESSION:
@@ -382,7 +387,6 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_NOTES:
 	case COMMAND_CALL_SESSIONS:
 	case COMMAND_OWN:
-	case COMMAND_LOCK:
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/check.h"
 #include "storaged/core/record/keys.h"
@@ -49,11 +50,26 @@ enum rfs_err locks_load(struct kv *kv, uint64_t ino,
 	return err == RFS_ERR_CORRUPT ? kv_corrupt(kv) : err;
 }
 
+bool locks_exist(struct kv *kv, uint64_t ino)
+{
+	struct key key;
+	struct bytes value;
+
+	return kv_get(kv, key_number(&key, KEY_LOCKS, ino), &value) ==
+	       RFS_ERR_OK;
+}
+
+bool locks_are_shown(struct kv *kv, uint64_t ino)
+{
+	struct inode inode;
+
+	return inode_load(kv, ino, &inode) == RFS_ERR_OK && S_ISDIR(inode.mode);
+}
+
 static void save(struct apply *a, uint64_t ino,
 		 const struct locks_record *record)
 {
 	struct key key;
-	struct bytes old;
 	struct writer w;
 
 	a->effects->locks_ino = ino;
@@ -62,8 +78,7 @@ static void save(struct apply *a, uint64_t ino,
 		/* The file has no locks now, so delete its record. After an
 		 * unlock or a cancelled wait, there may be no record to delete.
 		 */
-		if (kv_get(a->kv, key_number(&key, KEY_LOCKS, ino), &old) ==
-		    RFS_ERR_OK)
+		if (locks_exist(a->kv, ino))
 			kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
 		return;
 	}
@@ -323,6 +338,8 @@ enum rfs_err locks_change(struct apply *a)
 	err = locks_load(a->kv, a->command->ino, &record);
 	if (err == RFS_ERR_OK)
 		err = change(a, &record, &lock);
+	if (err == RFS_ERR_OK && S_ISDIR(inode.mode))
+		apply_changed(a, inode.ino);
 	locktable_fini(&record.table);
 	return settled(a, err);
 }

@@ -64,6 +64,13 @@ struct locks_record {
 RFS_MUST_USE enum rfs_err locks_load(struct kv *kv, uint64_t ino,
 				     struct locks_record *record);
 
+/* Returns true if the inode has locks, or its lock delegation is out. */
+RFS_MUST_USE bool locks_exist(struct kv *kv, uint64_t ino);
+
+/* Returns true if the inode is a directory. The attributes of a directory say
+ * whether it has locks, so a change of its locks concerns caches (M16). */
+RFS_MUST_USE bool locks_are_shown(struct kv *kv, uint64_t ino);
+
 /* Returns true if the session holds or waits for a lock of this file, or has
  * its lock delegation. */
 RFS_MUST_USE bool locks_concern(struct kv *kv, uint64_t session, uint64_t ino);

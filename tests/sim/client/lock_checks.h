@@ -9,12 +9,14 @@
  *                conflicting one (F49)
  *  needless-loss a mount gets back the locks of a file that nobody else has
  *                asked for. Until it loses one, no fence fails a call (F49).
+ *                A lost lock stops no process outside of its job (F37).
  *  unlock-early  an unlock returns after the program's unsent changes (F51)
  *  lock kept     after a crash, a mount has its locks and their session (P4)
  *  lock test     F_GETLK finds a lock that was held for all of its duration
  *  fenced        changes under exclusive locks take effect in the order of the
  *                grants, also those of a program that has lost its lock (F19),
- *                and those of another file than the locked one (F37)
+ *                and those of another file than the locked one, by the holder
+ *                or its child, through any descriptor or by a name (F37)
  *  exactly once  no change takes effect twice
  *  outcome       OK means that it took effect. Any error but UNKNOWN means
  *                that it never does. No lock is refused without a cause.

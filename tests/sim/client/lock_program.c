@@ -10,6 +10,9 @@
 
 #define STEP_NS (30 * NS_PER_MS)
 
+/* The processes of a program on a mount, and one that has no part in it. */
+enum { HOLDER = 1, CHILD, STRANGER };
+
 const char *const lock_program_file_names[LOCK_FILES] = {
 	"locked-0", "locked-1", "locked-ranges", "locked-never", "guarded"};
 
@@ -90,7 +93,7 @@ static void open_guarded(struct lock_program *program, uint64_t session)
 	CHECK(program->holders != NULL);
 	if (program->holder != NULL)
 		holders_release(program->holders, program->holder);
-	program->holder = holders_add(program->holders, session, 1, 0);
+	program->holder = holders_add(program->holders, session, HOLDER, 0);
 	program->handle++;
 }
 
@@ -241,6 +244,9 @@ static void on_mount_unlocked(void *ctx, const struct lockfile_request *request,
 static void release(struct lock_program *program)
 {
 	lock_checks_dropped(program->checks, &program->claim);
+	if (program->holder != NULL)
+		holders_release(program->holders, program->holder);
+	program->holder = NULL;
 	if (program->mount != NULL) {
 		program->wanted.first = 0;
 		program->wanted.last = LOCKTABLE_END;
@@ -351,16 +357,49 @@ static void change_file(struct lock_program *program, uint32_t byte)
 		library_run(rename_call(program), on_changed, program);
 }
 
+static bool works_for(int32_t process, const struct holder *holder)
+{
+	return process == CHILD && holder->process == HOLDER;
+}
+
+static bool is_file_server(int32_t process)
+{
+	(void)process;
+	return false;
+}
+
+static const struct holders_kin kin = {works_for, is_file_server};
+
+/* The holder or its child makes the change: through the description from the
+ * time of the grant, through one that it opens now, or by a name. */
+static uint64_t draw_fence(struct lock_program *program)
+{
+	struct world *world = world_of(program);
+	const int32_t process = world_chance(world, 0.5) ? HOLDER : CHILD;
+	const uint64_t handles[] = {program->handle, program->handle + 1, 0};
+	const uint64_t handle = handles[world_between(world, 0, 2)];
+	const struct holders_change by_stranger = {.process = STRANGER};
+
+	if (holders_fence(program->holders, &kin, &by_stranger) != 0)
+		world_violate(world, 0, "needless-loss",
+			      "%s fences a process without a lock",
+			      program->library->options.name);
+	return holders_fence(
+		program->holders, &kin,
+		&(struct holders_change){.process = process,
+					 .handle = handle,
+					 .opener = process,
+					 .is_repeatable = handle == 0});
+}
+
 static void change_guarded(struct lock_program *program)
 {
-	const struct holders_write write = {.process = 1,
-					    .handle = program->handle};
 	const struct lock_change change = {.file = LOCK_GUARDED_FILE,
 					   .grant = program->claim.grant[0],
 					   .appends = true};
-	const uint64_t fence = holders_fence(program->holders, &write);
+	const uint64_t fence = draw_fence(program);
 
-	if (fence == HOLDERS_STOPPED) {
+	if (fence == HOLDERS_STOPPED || fence == HOLDERS_STALE) {
 		later(program, STEP_NS, next_step);
 		return;
 	}

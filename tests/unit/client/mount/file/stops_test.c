@@ -9,7 +9,8 @@
 #include "client/mount/base/opens.h"
 #include "client/mount/file/stops.h"
 
-enum { OPEN_INO = 7, SESSION = 50, HOLDER = 100, OTHER };
+/* No process has these ids, so none is the child of another. */
+enum { OPEN_INO = 7, SESSION = 50, HOLDER = (1 << 22) - 2, OTHER };
 
 static struct stops stops;
 
@@ -68,25 +69,10 @@ static void a_former_holder_stays_stopped(void **state)
 			 RFS_ERR_OK);
 }
 
-static void only_a_holder_writes_with_a_fence(void **state)
-{
-	struct holders *holders = &mountstate->holders;
-	struct holder *holder = holders_add(holders, SESSION, HOLDER, 0);
-	const struct holders_write own = {.process = HOLDER},
-				   other = {.process = OTHER};
-
-	(void)state;
-	assert_int_equal(holders_fence(holders, &own), SESSION);
-	assert_int_equal(holders_fence(holders, &other), 0);
-	holders_release(holders, holder);
-	assert_int_equal(holders_fence(holders, &own), 0);
-}
-
 int main(void)
 {
 #define IN_STATE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		IN_STATE(only_a_holder_writes_with_a_fence),
 		IN_STATE(a_former_holder_stays_stopped),
 	};
 
