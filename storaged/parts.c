@@ -577,6 +577,7 @@ static bool make_notify(struct storaged *s)
 	s->recalls = recalls_new(&(struct recalls_deps){
 		.state = s->state,
 		.submit = s->submit,
+		.cluster = s->cluster,
 	});
 	if (!s->recalls)
 		return false;

@@ -44,7 +44,7 @@
 
 /* The newest format of commands that this release knows. A node stops when it
  * must apply a command in a newer format. */
-#define COMMAND_VERSION 32u
+#define COMMAND_VERSION 33u
 /* Every node can apply log commands of this format. It is the format of the
  * oldest release that may be a peer (RAFTFS_OLDEST_PEER). */
 #define COMMAND_VERSION_OLDEST 31u
@@ -125,6 +125,8 @@
 #define COMMAND_VERSION_DEFAULT_WINDOW 31u
 /* This format added LIMITED_WINDOW, SHORTEN_WINDOW and PIN_WINDOW. */
 #define COMMAND_VERSION_PINS 32u
+/* This format added AWAIT_HOLDER. */
+#define COMMAND_VERSION_READERS 33u
 
 /* The most items in one THIN_WINDOW, and the bytes of each item. An item
  * removes one kept past state. It has three timestamps: of that state and of
@@ -393,6 +395,10 @@ enum command_op {
 	 * delegation. The mark ends when the client's next change arrives.
 	 */
 	COMMAND_ADMIT_REMOVALS = 220,
+	/* [target: an inode] Record that the session waits for another
+	 * session's unsent changes of the inode, for `raftfs locks`. A read has
+	 * no log entry of its own that could record it. No seq. */
+	COMMAND_AWAIT_HOLDER = 230,
 	/* [target: delegation, offset: the number of a quota, or with
 	 * QUOTA_USER a uid; size_bytes and length: the bytes and files that are
 	 * needed, flags: QUOTA_USER] Reserve room in a quota -> value = what

@@ -136,6 +136,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_HOLD_FILE] = leases_take_file,
 	[COMMAND_LEASE_BREAK] = leases_break,
 	[COMMAND_ADMIT_REMOVALS] = guards_admit_removals,
+	[COMMAND_AWAIT_HOLDER] = delegations_note_reader,
 	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,

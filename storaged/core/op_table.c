@@ -19,7 +19,7 @@ static const struct op_row rows[] = {
 		.since = COMMAND_VERSION_FIRST,
 		.later = {COMMAND_VERSION_SLICES, COMMAND_VERSION_ROLES,
 			COMMAND_VERSION_GUARDS, COMMAND_VERSION_DEFAULT_WINDOW,
-			COMMAND_VERSION_PINS},
+			COMMAND_VERSION_PINS, COMMAND_VERSION_READERS},
 	},
 	[COMMAND_REAP] = {
 		.name = "reap",
@@ -410,6 +410,12 @@ static const struct op_row rows[] = {
 		.name = "admit-removals",
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_GUARDS,
+	},
+	[COMMAND_AWAIT_HOLDER] = {
+		.name = "await-holder",
+		.op_class = OP_CLASS_DELEGATION,
+		.since = COMMAND_VERSION_READERS,
+		.fields = F_SESSION | F_TARGET,
 	},
 	[COMMAND_RESERVE] = {
 		.name = "reserve",

@@ -1,14 +1,31 @@
-/* Proposes recalls for reads, one at a time. */
+/* Proposes recalls for reads, one at a time, and the records of their waits. */
 #include "storaged/request/recalls.h"
 
 #include <stdlib.h>
 
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/log/submit.h"
 #include "storaged/disk/state.h"
+#include "storaged/peer/cluster.h"
 
 #define AGAIN_NS NS_PER_SEC
+
+/* A wait gets its first log entry after NOTE_AFTER_NS, and then one in each
+ * NOTE_AGAIN_NS. A node proposes at most one such entry in NOTE_GAP_NS. */
+#define NOTE_AFTER_NS NS_PER_SEC
+#define NOTE_AGAIN_NS (2 * NS_PER_SEC)
+#define NOTE_GAP_NS   (100 * NS_PER_MS)
+#define WAITERS_MAX   64u /* `raftfs locks` does not show further ones */
+
+struct waiter {
+	uint64_t session;
+	uint64_t ino;
+	int64_t seen_raw_ns; /* its last attempt; 0 if the slot was never used
+			      */
+	int64_t due_raw_ns;  /* its next log entry */
+};
 
 struct recalls {
 	struct recalls_deps deps;
@@ -17,6 +34,9 @@ struct recalls {
 	/* Most of the time there are no holds, and a look costs nothing. */
 	uint64_t looked_index;
 	bool any;
+	struct waiter waiters[WAITERS_MAX];
+	struct submit_once noting;
+	int64_t noted_raw_ns;
 };
 
 static void on_recalled(void *ctx, enum rfs_err err,
@@ -46,20 +66,68 @@ static void recall(struct recalls *recalls, uint64_t ino, bool recalled)
 }
 
 bool recalls_in_way(struct recalls *recalls, struct kv *kv,
-		    const struct delegations_ask *ask)
+		    const struct delegations_ask *ask,
+		    struct delegations_obstacle *found)
 {
 	uint64_t index = state_applied(recalls->deps.state);
-	bool recalled = false;
 
 	if (recalls->looked_index != index) {
-		recalls->any = delegations_any(kv);
+		recalls->any =
+			delegations_any(kv) ||
+			guards_in_way(kv, 0,
+				      &(struct hold_run){0, UINT64_MAX - 1});
 		recalls->looked_index = index;
 	}
-	uint64_t ino = recalls->any ? delegations_find(kv, ask, &recalled) : 0;
+	if (!recalls->any || !delegations_find(kv, ask, found))
+		return false;
+	if (!found->has_lapsed)
+		recall(recalls, found->ino, found->is_recalled);
+	return true;
+}
 
-	if (ino != 0)
-		recall(recalls, ino, recalled);
-	return ino != 0;
+/* Returns NULL if the table is full. */
+static struct waiter *find_waiter(struct recalls *recalls, uint64_t session,
+				  uint64_t ino, int64_t now_ns)
+{
+	struct waiter *unused = NULL;
+
+	for (size_t i = 0; i < WAITERS_MAX; i++) {
+		struct waiter *waiter = &recalls->waiters[i];
+
+		if (waiter->seen_raw_ns == 0 ||
+		    now_ns - waiter->seen_raw_ns > GUARDS_WAITER_SILENCE_NS)
+			unused = waiter;
+		else if (waiter->session == session && waiter->ino == ino)
+			return waiter;
+	}
+	if (unused != NULL)
+		*unused = (struct waiter){.session = session,
+					  .ino = ino,
+					  .due_raw_ns = now_ns + NOTE_AFTER_NS};
+	return unused;
+}
+
+void recalls_note_waiter(struct recalls *recalls, uint64_t session,
+			 uint64_t ino)
+{
+	const int64_t now_ns = clock_raw_ns();
+	const struct command command = {
+		.op = COMMAND_AWAIT_HOLDER, .session = session, .target = ino};
+
+	if (session == 0 ||
+	    cluster_version(recalls->deps.cluster) < COMMAND_VERSION_READERS)
+		return;
+	struct waiter *waiter = find_waiter(recalls, session, ino, now_ns);
+
+	if (waiter == NULL)
+		return;
+	waiter->seen_raw_ns = now_ns;
+	if (now_ns < waiter->due_raw_ns ||
+	    now_ns - recalls->noted_raw_ns < NOTE_GAP_NS ||
+	    !submit_once(recalls->deps.submit, &recalls->noting, &command))
+		return;
+	recalls->noted_raw_ns = now_ns;
+	waiter->due_raw_ns = now_ns + NOTE_AGAIN_NS;
 }
 
 bool recalls_older(struct recalls *recalls, struct kv *kv, uint64_t index)

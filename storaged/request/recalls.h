@@ -10,6 +10,9 @@
  * In both cases the request gets BUSY, and the client's library sends it again.
  * The holder learns of the recall by its long poll (notify/lockwatch.h), which
  * names the delegation until it is returned.
+ *
+ * A read also waits for the guard of a lapsed delegation (H25). Such a wait can
+ * be long, so this module records it in the log for `raftfs locks`.
  */
 #ifndef RAFTFS_STORAGED_REQUEST_RECALLS_H
 #define RAFTFS_STORAGED_REQUEST_RECALLS_H
@@ -24,6 +27,7 @@ struct recalls;
 struct recalls_deps {
 	struct state *state;
 	struct submit *submit;
+	const struct cluster *cluster;
 };
 
 /* Returns NULL if out of memory. */
@@ -31,12 +35,18 @@ struct recalls *recalls_new(const struct recalls_deps *deps);
 /* Call it after submit_stop(). Accepts NULL. */
 void recalls_free(struct recalls *recalls);
 
-/* Returns true if another session has a delegation (an exclusive right) for
- * anything that `ask` names. In that case it makes sure that the session is
- * asked to return the delegation. `kv` must be the present state; the call
- * moves its cursor. */
+/* Returns true, and fills in *found, if another session has a delegation (an
+ * exclusive right) or a guard for anything that `ask` names. In that case it
+ * makes sure that the session is asked to return the delegation. `kv` must be
+ * the present state; the call moves its cursor. */
 RFS_MUST_USE bool recalls_in_way(struct recalls *recalls, struct kv *kv,
-				 const struct delegations_ask *ask);
+				 const struct delegations_ask *ask,
+				 struct delegations_obstacle *found);
+
+/* Call it each time a request of `session` is refused because another session
+ * has unsent changes of the inode. Only a wait that lasts gets a log entry. */
+void recalls_note_waiter(struct recalls *recalls, uint64_t session,
+			 uint64_t ino);
 
 /* Returns true if a delegation exists that began at or before the log index
  * `index`. In that case the holders of all delegations are asked to return

@@ -273,18 +273,19 @@ enum rfs_err remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 
 	if (recalled == NULL || recalled->session != batch->session) {
 		const struct delegations_ask ask = {.ino = parts->held_ino};
+		struct delegations_obstacle own;
 
 		if (*deps->is_majority_full || parts->has_left)
-			(void)!recalls_in_way(deps->recalls, kv, &ask);
+			(void)!recalls_in_way(deps->recalls, kv, &ask, &own);
 		return RFS_ERR_OK;
 	}
 	if (!is_overdue(recalled, batch, deps->now_raw_ns()))
 		return RFS_ERR_OK;
 	if (!recalled->is_logged)
 		log_warn("%s has not returned hold %" PRIu64 " in time after a "
-			 "recall; %s no longer wait for its changes",
+			 "recall; others %s for its changes",
 			 recalled->label, recalled->number,
-			 recalled->guards ? "readers" : "others");
+			 recalled->guards ? "still wait" : "no longer wait");
 	recalled->is_logged = true;
 	return RFS_ERR_HOLD_LOST;
 }

@@ -41,13 +41,12 @@
 #define REMOTE_HOLDS_NUMBERS_MAX 4096u
 #define REMOTE_HOLDS_RETURN_NS	 (30 * NS_PER_SEC)
 /* The time that a remote client gets for returning a recalled delegation that
- * "guards". Other sessions' changes wait for the holder of such a delegation
- * even after the cluster has ended it by force.
+ * "guards". Other sessions wait for the holder of such a delegation even after
+ * the cluster has ended it by force, but snapshots and backups do not (H23).
  *
- * This time is shorter than REMOTE_HOLDS_RETURN_NS, because a program looks a
- * name up before it makes such a change. That lookup is a read, and a read
- * waits for at most 30 s. Those 30 s must cover both this time and
- * DELEGATIONS_SILENCE_NS, after which a silent holder loses the delegation.
+ * This time is shorter than REMOTE_HOLDS_RETURN_NS, so that the default time
+ * limit of a snapshot covers both this time and DELEGATIONS_SILENCE_NS, after
+ * which a silent holder loses the delegation.
  */
 #define REMOTE_HOLDS_GUARD_RETURN_NS (15 * NS_PER_SEC)
 #define REMOTE_HOLDS_RETURN_BYTES    (UINT64_C(8) << 20)

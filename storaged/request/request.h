@@ -167,6 +167,14 @@ struct request {
 	uint64_t root; /* for a remote client, the root inode of its export */
 	/* For a remote client: the file is open, so its mode is not checked. */
 	bool is_open;
+	/* The answer may lack another session's unsent changes (H26). */
+	bool shows_old;
+	/* The request waits without a time limit, because this session has
+	 * unsent changes of this inode (H25). Zero if it does not. */
+	struct request_awaited {
+		uint64_t session;
+		uint64_t ino;
+	} awaited;
 	size_t bytes;
 	/* memory that is charged to the user's limit for this request
 	 * (admission.h) */

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "storaged/core/query.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/core/session/leases.h"
 
 /* Later parts are left out, and the client does not use them. */
@@ -16,17 +17,29 @@ struct parts {
 	size_t count;
 };
 
-static void add_parts(struct parts *parts, struct kv *kv, uint64_t lease,
-		      struct hold_run run, uint64_t index)
+/* A guarded inode is left out although the lease may have it. The mount would
+ * otherwise answer from what it has cached before the delegation (K15). */
+static void add_parts(struct parts *parts, struct kv *kv,
+		      const struct hold *lease, struct hold_run run,
+		      uint64_t index)
 {
 	struct hold_run row;
 	struct inode inode;
 
 	while (parts->count < PARTS_MAX && run.first <= run.last &&
-	       hold_records_run(kv, lease, run.first, &row) &&
+	       hold_records_run(kv, lease->number, run.first, &row) &&
 	       row.first <= run.last) {
 		const uint64_t first = MAX(row.first, run.first);
-		const uint64_t last = MIN(row.last, run.last);
+		uint64_t last = MIN(row.last, run.last);
+		struct hold_run guarded;
+
+		if (guards_next_run(kv, lease->session, first, &guarded)) {
+			if (guarded.first <= first) {
+				run.first = guarded.last + 1;
+				continue;
+			}
+			last = MIN(last, guarded.first - 1);
+		}
 		const bool single =
 			first == last &&
 			query_getattr(kv, first, &inode) == RFS_ERR_OK;
@@ -69,7 +82,7 @@ enum rfs_err lease_reads_answer(struct request *request, struct kv *kv,
 			reply.n_awaited = leases_awaited(kv, &lease, awaited);
 		reader_init(&r, asked->data.data, asked->data.len);
 		while (reader_left(&r) > 0)
-			add_parts(parts, kv, lease.number, leases_read_run(&r),
+			add_parts(parts, kv, &lease, leases_read_run(&r),
 				  index);
 	}
 	reply.stretches = parts->stretches;

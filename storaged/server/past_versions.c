@@ -23,7 +23,7 @@
 struct answer {
 	struct request *request;
 	struct kv *kv;
-	struct recalls *recalls;
+	const struct held_reads *held;
 	size_t count, text_bytes;
 	DistributedFs__DirEntry *list[ENTRIES_MAX];
 	struct item {
@@ -111,7 +111,7 @@ static bool is_delegated(void *ctx, uint64_t dir)
 		.session = a->request->message->session, .ino = dir};
 
 	return a->request->message->view == 0 &&
-	       recalls_in_way(a->recalls, a->kv, &ask);
+	       held_reads_must_wait(a->held, a->request, a->kv, &ask);
 }
 
 static enum rfs_err find(struct answer *a, struct versions_page *page)
@@ -145,7 +145,7 @@ static enum rfs_err find(struct answer *a, struct versions_page *page)
 }
 
 enum rfs_err past_versions_answer(struct request *request, struct kv *kv,
-				  struct recalls *recalls)
+				  const struct held_reads *held)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct answer *a = malloc(sizeof(*a));
@@ -154,7 +154,7 @@ enum rfs_err past_versions_answer(struct request *request, struct kv *kv,
 	CHECK(a != NULL);
 	a->request = request;
 	a->kv = kv;
-	a->recalls = recalls;
+	a->held = held;
 	a->count = a->text_bytes = 0;
 	const enum rfs_err err = find(a, &page);
 

@@ -5,14 +5,14 @@
 #define RAFTFS_STORAGED_SERVER_PAST_VERSIONS_H
 
 #include "storaged/core/record/kv.h"
-#include "storaged/request/recalls.h"
 #include "storaged/request/request.h"
+#include "storaged/server/held_reads.h"
 
 /* Answers the request from `kv`. After an error, the caller must answer it.
  * Returns BUSY if a mount must first return its delegation of one of the
  * directories. */
 RFS_MUST_USE enum rfs_err past_versions_answer(struct request *request,
 					       struct kv *kv,
-					       struct recalls *recalls);
+					       const struct held_reads *held);
 
 #endif

@@ -227,6 +227,22 @@ void who_name_session(struct kv *kv, const struct members *members,
 	drop_party(&party);
 }
 
+void who_defer(struct request *request, struct kv *kv,
+	       const struct members *members, uint64_t holder)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	char name[WHO_TEXT_BYTES] = "another mount", reason[2 * WHO_TEXT_BYTES];
+
+	if (holder != 0)
+		who_name_session(kv, members, holder, name);
+	snprintf(reason, sizeof(reason),
+		 "%s has unsent changes there; see: raftfs locks", name);
+	reply.err = RFS_ERR_BUSY;
+	reply.reason = reason;
+	reply.awaits_holder = true;
+	request_reply(request, &reply);
+}
+
 static void add_unsent(struct kv *kv, const struct members *members,
 		       uint64_t session, const char *what,
 		       char text[WHO_TEXT_BYTES])

@@ -29,6 +29,12 @@ RFS_MUST_USE enum rfs_err who_find_names(struct request *request,
 void who_name_session(struct kv *kv, const struct members *members,
 		      uint64_t session, char text[WHO_TEXT_BYTES]);
 
+/* Ends a request that has had no effect, because it waits for the unsent
+ * changes of the session `holder`. The client sends it again. If `holder` is 0,
+ * the answer names nobody, and `kv` is not used. */
+void who_defer(struct request *request, struct kv *kv,
+	       const struct members *members, uint64_t holder);
+
 /* Writes into `text` the names of the mounts that may still have unsent changes
  * after the cluster has ended their directory delegations by force (rule H23).
  * The state `kv` lacks those changes. The text is empty if there is no such

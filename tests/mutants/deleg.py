@@ -1,4 +1,4 @@
-"""Rules H1 to H24 and F50 in the simulator's scenario delegations."""
+"""Rules H1 to H26 and F50 in the simulator's scenario delegations."""
 
 CORE = 'client/mount/core/'
 FLUSH = CORE + 'deleg_core_flush.c'
@@ -14,7 +14,7 @@ MUTANTS = {
                             'if (held) return RFS_ERR_HELD;',
                             ''),
     'deleg-read-passes': ('storaged/request/recalls.c',
-                          'return ino != 0;', 'return false;'),
+                          'found->is_recalled); return true;', 'found->is_recalled); return false;'),
     'deleg-granted-twice': ('storaged/core/session/hold_dirs.c',
                             'is_locked = is_taken(a, takings);', 'is_locked = false;'),
     # H15: a directory counts as taken ahead only if the cluster says so.
@@ -130,6 +130,13 @@ MUTANTS = {
                                 'return lapsed_lets_remove(lapsed, a->command) && false ?'),
     # H23: a snapshot names the holder.
     'deleg-guard-unnamed': ('storaged/core/snapshot/history.c', 'a->result->holder = lapsed_sender(&unsent);', ';'),
+    # H25: reads wait for a holder whose session lives.
+    'deleg-reader-passes': (HOLDS, 'find_guard(kv, ask->session, inos[i], found)', 'false && find_guard(kv, 0, 0, found)'),
+    'deleg-reader-unlooked': ('storaged/request/recalls.c', 'guards_in_way(kv, 0,', 'false && guards_in_way(kv, 0,'),
+    'deleg-reader-accepts-old': ('storaged/server/held_reads.c', 'return (asked->flags & OLD(ALWAYS)) ||', 'return true ||'),
+    'deleg-reader-own': (GUARDS, 'guard->number = 0; while (next_guard(kv, session, guard))',
+                         'guard->number = 0; while (next_guard(kv, session & 0, guard))'),
+    'deleg-reader-unlisted': (HOLDS, 'guards_note_waiter(a, guard.number, guard.guardian, ino);', '(void)0;'),
     # H14: the next process sends the same parts.
     'deleg-copy-missing': (CORE + 'outbox.c',
                            '!save(outbox->next_part, change, encode(outbox, change))', 'false'),
@@ -168,6 +175,9 @@ for rule in 'moved', 'exchanged', 'stale', 'unsent':
 for rule in ('unknown', 'opens', 'pushed-out', 'ages', 'next-session', 'above', 'above-early', 'overtaken',
              'unexcused', 'excused', 'full', 'full-spoils', 'unnamed'):
     ASKED[f'deleg-guard-{rule}'] = 'storaged/core/session/delegations_test'
+# These two serve only availability and `raftfs locks`.
+for rule in 'own', 'unlisted':
+    ASKED[f'deleg-reader-{rule}'] = 'storaged/core/session/delegations_test'
 # Few seeds have these moments.
 for rule in 'late-unsent', 'late-files', 'late-moved-in', 'cached-admitted':
     ASKED[f'deleg-{rule}'] = 'storaged/core/session/delegations_test'

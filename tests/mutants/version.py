@@ -9,7 +9,7 @@ MUTANTS = {
     'version-absent-agrees': (VERSION, 'MIN(format, known)', 'MAX(format, known)'),
     'version-never-rises': (VERSION, '> state_format(version->state);', '> cluster_version(version->cluster);'),
     'version-command-early': (MUTATION, 'else if (needs_newer_version(request))', 'else if (false)'),
-    'version-lags': (MUTATION, '|| needs_newer_version(request))', ')'),
+    'version-lags': (MUTATION, 'needs_newer_version(request) || may_read', 'may_read'),
     'version-any-release': ('raftd/greeting.c', 'version_is_before(hello->release, RAFTFS_OLDEST_PEER)', 'false'),
 }
 

@@ -491,6 +491,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_LOCK_RECLAIM] = say_inode,
 	[COMMAND_HOLD] = say_hold,
 	[COMMAND_ADMIT_REMOVALS] = say_recall,
+	[COMMAND_AWAIT_HOLDER] = say_recall,
 	[COMMAND_RESERVE] = say_reserve,
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
 	[COMMAND_BATCH] = say_batch,

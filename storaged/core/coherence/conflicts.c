@@ -396,6 +396,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
 	case COMMAND_ADMIT_REMOVALS:
+	case COMMAND_AWAIT_HOLDER:
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 	case COMMAND_LEASE_BREAK:

@@ -286,6 +286,24 @@ enum rfs_err delegations_recall(struct apply *a)
 	return RFS_ERR_OK;
 }
 
+enum rfs_err delegations_note_reader(struct apply *a)
+{
+	const uint64_t reader = a->command->session, ino = a->command->target;
+	struct hold hold = {.number = 0};
+	struct session session;
+	struct lapsed guard;
+	const enum rfs_err err = sessions_load(a->kv, reader, &session);
+
+	if (err)
+		return err;
+	if (next_in_way(a->kv, reader, &(struct hold_run){ino, ino}, &hold) &&
+	    hold.guards)
+		guards_note_waiter(a, hold.number, hold.session, ino);
+	else if (guards_of_inode(a->kv, reader, ino, &guard))
+		guards_note_waiter(a, guard.number, guard.guardian, ino);
+	return RFS_ERR_OK;
+}
+
 void delegations_recall_one(struct apply *a, uint64_t hold)
 {
 	struct hold found;
@@ -482,22 +500,48 @@ bool delegations_older(struct kv *kv, uint64_t index)
 	return next_hold(kv, &hold) && hold.number <= index;
 }
 
-uint64_t delegations_find(struct kv *kv, const struct delegations_ask *ask,
-			  bool *recalled)
+static bool find_intact(struct kv *kv, uint64_t session, uint64_t ino,
+			struct delegations_obstacle *found)
+{
+	struct hold hold = {.number = 0};
+
+	if (!next_in_way(kv, session, &(struct hold_run){ino, ino}, &hold))
+		return false;
+	*found = (struct delegations_obstacle){
+		.ino = ino,
+		.guardian = hold.guards ? hold.session : 0,
+		.is_recalled = hold.recalled,
+	};
+	return true;
+}
+
+static bool find_guard(struct kv *kv, uint64_t session, uint64_t ino,
+		       struct delegations_obstacle *found)
+{
+	struct lapsed guard;
+
+	if (!guards_of_inode(kv, session, ino, &guard))
+		return false;
+	*found = (struct delegations_obstacle){
+		.ino = ino, .guardian = guard.guardian, .has_lapsed = true};
+	return true;
+}
+
+bool delegations_find(struct kv *kv, const struct delegations_ask *ask,
+		      struct delegations_obstacle *found)
 {
 	uint64_t inos[CONCERNED];
 
 	concerned(kv, ask, inos);
-	for (size_t i = 0; i < CONCERNED; i++) {
-		const struct hold_run run = {inos[i], inos[i]};
-		struct hold hold = {.number = 0};
-
-		if (inos[i] == 0 || !next_in_way(kv, ask->session, &run, &hold))
-			continue;
-		*recalled = hold.recalled;
-		return inos[i];
-	}
-	return 0;
+	for (size_t i = 0; i < CONCERNED; i++)
+		if (inos[i] != 0 &&
+		    find_intact(kv, ask->session, inos[i], found))
+			return true;
+	for (size_t i = 0; i < CONCERNED; i++)
+		if (inos[i] != 0 &&
+		    find_guard(kv, ask->session, inos[i], found))
+			return true;
+	return false;
 }
 
 uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)

@@ -13,7 +13,7 @@
  *
  * In the last two cases, a hold with the trait HOLD_LAPSING does not end but
  * lapses, so that its holder can still send its changes (lapsed.h). A lapsed
- * hold with HOLD_GUARDING also makes changes of other sessions wait (guards.h).
+ * hold with HOLD_GUARDING still makes other sessions wait (guards.h).
  *
  * A leased hold (HOLD_LEASED) has a guaranteed minimum duration,
  * delegations_lease_ns(). So a holder that is cut off can stop using it in
@@ -83,6 +83,9 @@ void delegations_enter_epoch(struct apply *a);
 enum rfs_err delegations_take_numbers(struct apply *a);
 enum rfs_err delegations_recall(struct apply *a);
 
+/* Applies COMMAND_AWAIT_HOLDER. */
+enum rfs_err delegations_note_reader(struct apply *a);
+
 /* What a read or change concerns: up to two inodes, and a name in each. Unused
  * fields are 0 or empty. */
 struct delegations_ask {
@@ -94,12 +97,22 @@ struct delegations_ask {
 };
 struct delegations_ask delegations_ask_of(const struct command *command);
 
-/* Returns the first inode of the request that is delegated to another session,
- * or 0 if there is none. If one is found, *recalled says whether that
- * delegation is recalled already. */
-RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
-				       const struct delegations_ask *ask,
-				       bool *recalled);
+/* Another session's delegation, for which a request must wait. */
+struct delegations_obstacle {
+	uint64_t ino; /* the first inode of the request that it includes */
+	/* The holder's session if the wait has no time limit, because the
+	 * delegation guards its inodes (guards.h). Otherwise 0. */
+	uint64_t guardian;
+	bool is_recalled;
+	bool has_lapsed; /* only its guard is left */
+};
+
+/* Returns true, and fills in *found, if an inode of the request is delegated to
+ * another session or guarded for one (H1, H25). An intact delegation is found
+ * before a lapsed one. */
+RFS_MUST_USE bool delegations_find(struct kv *kv,
+				   const struct delegations_ask *ask,
+				   struct delegations_obstacle *found);
 
 struct hold_run;
 
@@ -179,7 +192,7 @@ void delegations_end_session(struct apply *a, uint64_t session);
 
 /* Returns the number of a delegation that this session must return, or 0 if
  * there is none. That may also be a delegation that the cluster has broken, if
- * it still makes changes of other sessions wait (guards.h). *wanted becomes the
+ * it still makes other sessions wait (guards.h). *wanted becomes the
  * inode that another session wants, or 0 for no particular inode. */
 RFS_MUST_USE uint64_t delegations_recalled(struct kv *kv, uint64_t session,
 					   uint64_t *wanted);

@@ -223,6 +223,33 @@ bool guards_in_way(struct kv *kv, uint64_t session, const struct hold_run *run)
 	return false;
 }
 
+bool guards_of_inode(struct kv *kv, uint64_t session, uint64_t ino,
+		     struct lapsed *guard)
+{
+	guard->number = 0;
+	while (next_guard(kv, session, guard))
+		if (hold_records_overlap(kv, guard->number,
+					 &(struct hold_run){ino, ino}))
+			return true;
+	return false;
+}
+
+bool guards_next_run(struct kv *kv, uint64_t session, uint64_t from,
+		     struct hold_run *run)
+{
+	struct lapsed guard = {.number = 0};
+	struct hold_run row;
+	bool found = false;
+
+	while (next_guard(kv, session, &guard))
+		if (hold_records_run(kv, guard.number, from, &row) &&
+		    (!found || row.first < run->first)) {
+			*run = row;
+			found = true;
+		}
+	return found;
+}
+
 uint64_t guards_find(struct kv *kv, uint64_t session)
 {
 	struct lapsed guard = {.number = 0};

@@ -1,13 +1,13 @@
 /* Protects the unsent changes of a mount that has lost a directory delegation,
- * by making other sessions' changes wait. Also records who waits (rules H20 to
- * H22, MOUNT.md).
+ * by making other sessions wait. Also records who waits (rules H20 to H22 and
+ * H25, MOUNT.md).
  *
- * A delegation "lapses" when the cluster takes it away by force. Others may
- * then read its inodes, and the mount may still send its changes in "late
- * batches". With HOLD_GUARDING, the lapsed delegation "guards" its inodes:
- * another session's command that would make the late batches fail gets HELD.
- * This lasts as long as the guardian exists. The guardian is the session that
- * took the delegation, or that has sent the last late batch.
+ * A delegation "lapses" when the cluster takes it away by force. The mount may
+ * still send its changes in "late batches". With HOLD_GUARDING, the lapsed
+ * delegation "guards" its inodes: another session's command that would make the
+ * late batches fail gets HELD, and another session's read waits. This lasts as
+ * long as the guardian exists. The guardian is the session that took the
+ * delegation, or that has sent the last late batch.
  *
  * No other session gets a delegation of a guarded inode. A late batch begins to
  * guard only where no other delegation does. So a guardian never waits for
@@ -42,6 +42,16 @@ RFS_MUST_USE enum rfs_err guards_admit_late(struct apply *a,
  * broken delegation of a session other than `session`. */
 RFS_MUST_USE bool guards_in_way(struct kv *kv, uint64_t session,
 				const struct hold_run *run);
+
+/* Like guards_in_way() for one inode, and sets *guard to that delegation. */
+RFS_MUST_USE bool guards_of_inode(struct kv *kv, uint64_t session, uint64_t ino,
+				  struct lapsed *guard);
+
+/* Sets *run to the first range of inode numbers that ends at or after `from`,
+ * and is guarded for a session other than `session`. Returns false if there is
+ * none. */
+RFS_MUST_USE bool guards_next_run(struct kv *kv, uint64_t session,
+				  uint64_t from, struct hold_run *run);
 
 /* Returns the number of the first broken delegation that delays other sessions'
  * changes on behalf of this session, or 0 if there is none. */

@@ -2,7 +2,7 @@
  * delegation has then "lapsed": the cluster broke it, or its session ended
  * (rules H12 and H13, MOUNT.md).
  *
- * A lapsed delegation delays no reader. It delays writers only in the cases of
+ * A lapsed delegation delays readers and writers only in the cases of
  * guards.h, where it "guards" its inodes. It keeps its inode numbers and its
  * count of applied changes. It records whether another session changes any of
  * these inodes. Until that happens, the mount may send its remaining changes in
@@ -93,8 +93,7 @@ struct lapsed_times {
 struct lapsed_times lapsed_times_of(struct kv *kv, uint64_t number,
 				    int64_t now_file_ns);
 
-/* Returns true if changes of other sessions must wait for the delegation
- * now. */
+/* Returns true if other sessions must wait for the delegation now. */
 RFS_MUST_USE bool lapsed_guards(struct kv *kv, const struct lapsed *lapsed);
 
 /* Returns true if the command is a removal that need not wait for this broken

@@ -357,6 +357,10 @@ static void check_present(const struct deleg_history *history,
 	    change->missed > change->known)
 		violate(history, "stale-read", change,
 			"took effect, but was missed by", change->missed_by);
+	if (change->missed_early_by != NULL)
+		violate(history, "guarded-read", change,
+			"was missed while its session lived, by",
+			change->missed_early_by);
 	if (rival != NULL && rival->fate == DELEG_PRESENT &&
 	    change->offset >= change->known_bytes)
 		violate(history, "overtaken", change,

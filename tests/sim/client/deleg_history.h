@@ -14,6 +14,9 @@
  * acknowledged or seen before the read began (H1, H7, H8). Others may miss a
  * change until it arrives in a late batch, or leaves the cache of its file.
  *
+ * guarded-read: if a change was made under a delegation that guards, others
+ * miss it only after the session of that delegation has ended (H25).
+ *
  * phantom: no read shows a change that was refused, or shows one twice.
  *
  * durable: a change that the cluster acknowledged, or that another client saw,
@@ -105,6 +108,11 @@ struct deleg_change {
 	 * was_held, that is, if the mount made the change locally. */
 	struct deleg_part part;
 	bool is_late;
+	/* The session of the change's delegation, if that delegation guards;
+	 * otherwise 0. missed_early_by is a client that has missed the change
+	 * while that session lived, or NULL. */
+	uint64_t guardian;
+	const char *missed_early_by;
 	/* True if the change's data waits in the write cache of an open file.
 	 * In `part`, only the delegation's id (`hold`) is then set. */
 	bool is_cached;

@@ -282,6 +282,26 @@ static void check_guard(const struct deleg_mount *mount, uint64_t hold)
 	port_node_end_read(world_of(mount), node, &kv);
 }
 
+void deleg_mount_check_read(const struct deleg_mount *mount,
+			    const struct deleg_read *read)
+{
+	struct query_session session;
+	struct deleg_change *change;
+	uint32_t node;
+	struct kv kv;
+
+	DL_FOREACH (read->object->changes, change) {
+		if (change->guardian == 0 || change->missed != read->begun ||
+		    change->known > read->begun ||
+		    !deleg_begin_read(world_of(mount), &node, &kv))
+			continue;
+		if (query_session(&kv, change->guardian, &session) ==
+		    RFS_ERR_OK)
+			change->missed_early_by = read->client;
+		port_node_end_read(world_of(mount), node, &kv);
+	}
+}
+
 /* A late batch has stopped the mount. The history looks for the cause. */
 static void record_stop(const struct deleg_mount *mount, uint64_t hold)
 {

@@ -205,6 +205,11 @@ void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv);
 void deleg_mount_overtake(const struct deleg_mount *mount,
 			  const struct deleg_change *change);
 
+/* Call it after a deleg_history_saw_*() function. Records the changes that the
+ * read has missed although their guard should have made it wait. */
+void deleg_mount_check_read(const struct deleg_mount *mount,
+			    const struct deleg_read *read);
+
 /* Returns true if the mount has a cached append to the object. The simulated
  * cache answers no reads, so programs leave such a file alone. */
 bool deleg_mount_caches(const struct deleg_mount *mount,

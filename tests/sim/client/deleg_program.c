@@ -68,6 +68,9 @@ static void on_changed(struct deleg_op *op)
 	struct deleg_program *program = (struct deleg_program *)op;
 
 	program->change->part = op->part;
+	if (op->was_held && !program->change->is_cached &&
+	    op->part.hold == program->mount->guarding.hold)
+		program->change->guardian = program->mount->guarding.session;
 	/* A request may be under way when its mount stops. */
 	deleg_history_end(program->history, program->read.object,
 			  program->change,
@@ -198,6 +201,7 @@ static void on_data(struct deleg_op *op)
 	if (op->err == RFS_ERR_OK)
 		deleg_history_saw_data(program->history, &program->read,
 				       op->data, op->data_bytes);
+	deleg_mount_check_read(program->mount, &program->read);
 	end_reading(program, op->err == RFS_ERR_OK);
 }
 
@@ -213,6 +217,7 @@ static void on_new_name(struct deleg_op *op)
 	if (is_answered(op))
 		deleg_history_saw_new_name(program->history, &program->read,
 					   op->err == RFS_ERR_OK);
+	deleg_mount_check_read(program->mount, &program->read);
 	end_reading(program, is_answered(op));
 }
 
@@ -241,6 +246,7 @@ static void on_name(struct deleg_op *op)
 	}
 	deleg_history_saw_name(program->history, &program->read,
 			       found ? &op->attr : NULL);
+	deleg_mount_check_read(program->mount, &program->read);
 	if ((found || object->destiny == DELEG_MAKE) &&
 	    may_change(program, object) &&
 	    world_chance(world_of(program), 0.6)) {

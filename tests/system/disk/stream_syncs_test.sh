@@ -29,7 +29,7 @@ chunks_of_write() { # name conversion
 	dd if="$W/data" of="$W/mnt/$1" bs=200k count=1 conv="$2" status=none &&
 		rfs 3 cat "/$1" | cmp -n 200k - "$W/data" && chunk_files | comm -13 "$W/before" - | wc -l
 }
-has_risen() { [[ $(rfs 2 status) == *'cluster version 32'* ]]; }
+has_risen() { [[ $(rfs 2 status) == *'cluster version 33'* ]]; }
 wait_until 30 has_risen && [ "$(chunks_of_write synced fdatasync)" = 0 ]
 ok "a synced write needs no chunk file" $?
 [ "$(chunks_of_write closed notrunc)" -gt 0 ]

@@ -93,7 +93,7 @@ for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
 ok "n2 goes back after an upgraded node has led, and they go on" $?
 upgrade 2
 upgrade 3
-has_one_version() { ! says upgrade: && says ', version .*, cluster version 32'; }
+has_one_version() { ! says upgrade: && says ', version .*, cluster version 33'; }
 wait_until 30 has_one_version && for_each goes_on "${kinds[@]}"
 ok "all nodes run one version, and the earlier mounts go on" $?
 far_rfs "$earlier/build" rm /far
@@ -124,7 +124,7 @@ rfs 1 backup schedule run &>"$W/said" && rfs 1 backup verify "$W"/backups/000002
 ok "the schedule continues the earlier release's chain, which restores" $?
 
 stop 3 2 && start 2 && wait_until 60 lists 2 && make_leader 2 && rfs 2 quota set user=1001 bytes=1GiB &&
-	wait_until 30 says 'cluster version 32'
+	wait_until 30 says 'cluster version 33'
 ok "the version stays after a restart while a node is away" $?
 stop 1
 programs[3]=$W/aged

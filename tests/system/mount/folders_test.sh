@@ -10,7 +10,7 @@ FILES=24
 world 3
 far_admit
 start 1 2 3
-has_risen() { [[ $(rfs 2 status) == *'cluster version 32'* ]]; }
+has_risen() { [[ $(rfs 2 status) == *'cluster version 33'* ]]; }
 mkdir "$W/"{source,near,far}
 for ((i = 0; i < FILES; i++)); do
 	head -c $((i % 8 ? 100000 + i * 17001 : 2200000 + i)) /dev/urandom >"$W/source/$i"

@@ -400,6 +400,8 @@ static void draw_hold(struct mixed *m, struct command *c)
 		command_set_reach(c, (struct command_reach){2, 0, INODE_ROOT});
 	if (c->op == COMMAND_HOLD_RECALL)
 		c->target = one_in(m, 2) ? c->ino : 0;
+	else if (c->op == COMMAND_AWAIT_HOLDER)
+		c->target = c->ino;
 	else if (c->op == COMMAND_HOLD_NUMBERS ||
 		 c->op == COMMAND_HOLD_UNUSED || one_in(m, 2))
 		c->target = m->client->hold;
@@ -706,6 +708,7 @@ static const struct choice {
 	{218, 3, draw_hold}, /* hold-whole */
 	{219, 3, draw_hold}, /* hold-guarding */
 	{COMMAND_ADMIT_REMOVALS, 1, draw_hold},
+	{COMMAND_AWAIT_HOLDER, 1, draw_hold},
 	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},

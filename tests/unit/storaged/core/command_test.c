@@ -75,6 +75,7 @@ static const enum command_op all_ops[] = {
 	COMMAND_EXPIRE_CLAIMING,
 	COMMAND_LOCK_RECLAIM,
 	COMMAND_ADMIT_REMOVALS,
+	COMMAND_AWAIT_HOLDER,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
@@ -222,6 +223,7 @@ static void make_sound(enum command_op op, struct command *command)
 		command->data = testfs_text("parts");
 		break;
 	case COMMAND_HOLD_RECALL:
+	case COMMAND_AWAIT_HOLDER:
 		command->target = 65;
 		break;
 	case COMMAND_SET_QUOTA:
@@ -489,6 +491,8 @@ static uint8_t released_version(enum command_op op)
 		return 27;
 	case COMMAND_ADMIT_REMOVALS:
 		return 30;
+	case COMMAND_AWAIT_HOLDER:
+		return 33;
 	case COMMAND_EXPIRE_KEEPING:
 		return 22;
 	case COMMAND_SECRET:

@@ -219,7 +219,7 @@ uint32_t __wrap_cluster_version(const struct cluster *cluster)
 		    state_format(s->state) == COMMAND_VERSION)
 			return COMMAND_VERSION;
 	}
-	return COMMAND_VERSION - 1;
+	return COMMAND_VERSION_OLDEST;
 }
 
 static int before_next_format(void **state)
@@ -274,7 +274,7 @@ static void an_absent_member_holds_the_next_version_back(void **state)
 
 	assert_int_equal(end_pin(trio), RFS_ERR_NOTSUP);
 	version_report(&trio->nodes[0].s.version, &status);
-	assert_int_equal(status.cluster_version, COMMAND_VERSION - 1);
+	assert_int_equal(status.cluster_version, COMMAND_VERSION_OLDEST);
 	assert_string_equal(status.version_awaits, "n3 (not connected)");
 }
 

@@ -16,6 +16,7 @@
 #include "storaged/core/op_table.h"
 #include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/guards.h"
 #include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/session/holdings.h"
 #include "storaged/core/session/leases.h"
@@ -154,11 +155,11 @@ static bool in_way(const struct client *client, uint64_t ino)
 	struct kv kv = testfs_begin_read(client->fs);
 	const struct delegations_ask ask = {.session = client->session,
 					    .ino = ino};
-	bool recalled;
-	uint64_t held = delegations_find(&kv, &ask, &recalled);
+	struct delegations_obstacle found;
+	const bool is_held = delegations_find(&kv, &ask, &found);
 
 	testfs_end_read(client->fs);
-	return held != 0;
+	return is_held;
 }
 
 static uint64_t recalled_for(const struct client *client)
@@ -1494,10 +1495,56 @@ static void the_change_that_breaks_a_delegation_waits_too(void **state)
 	assert_waits(&l.other, chown_of(l.dir), &l.holder);
 	l.other.fs->ts_ns += DELEGATIONS_SILENCE_NS + 1;
 	assert_waits(&l.other, chown_of(l.dir), &l.holder);
-	assert_false(in_way(&l.other, l.dir));
+	assert_false(is_held(*state, UINT64_MAX));
 }
 
-static void a_guard_delays_no_read_and_no_change_elsewhere(void **state)
+static void a_read_waits_until_the_guard_ends(void **state)
+{
+	(void)state;
+	for (int delivers = 0; delivers < 2; delivers++) {
+		struct testfs *fs = testfs_new();
+		struct lapse l;
+
+		guard(fs, &l);
+		assert_true(in_way(&l.other, l.dir));
+		assert_true(in_way(&l.other, l.file));
+		assert_false(in_way(&l.other, l.outside_file));
+		assert_false(in_way(&l.other, INODE_ROOT));
+		assert_false(in_way(&l.holder, l.dir));
+		if (delivers)
+			deliver(&l.holder);
+		else
+			next_session(&l.holder);
+		assert_false(in_way(&l.other, l.dir));
+		testfs_free(fs);
+	}
+}
+
+static void a_waiting_reader_is_recorded(void **state)
+{
+	struct testfs *fs = *state;
+	struct guards_waiter waiter = {.session = 0};
+	struct lapsed lapsed = {.number = 0};
+	struct lapse l;
+
+	guard(fs, &l);
+	struct command await = {.op = COMMAND_AWAIT_HOLDER,
+				.session = l.other.session,
+				.target = l.file};
+
+	assert_int_equal(testfs_apply(fs, &await), RFS_ERR_OK);
+	struct kv kv = testfs_begin_read(fs);
+
+	assert_true(lapsed_next(&kv, &lapsed));
+	assert_true(guards_next_waiter(&kv, lapsed.number, fs->ts_ns, &waiter));
+	testfs_end_read(fs);
+	assert_int_equal(waiter.session, l.other.session);
+	assert_int_equal(waiter.ino, l.file);
+	await.session += 1000;
+	assert_int_equal(testfs_apply(fs, &await), RFS_ERR_NO_SESSION);
+}
+
+static void a_guard_refuses_only_changes_of_its_inodes(void **state)
 {
 	struct lapse l;
 
@@ -2137,7 +2184,9 @@ int main(void)
 		TEST(other_work_in_ancestors_refuses_no_late_part),
 		TEST(each_change_waits_until_the_holder_has_delivered),
 		TEST(the_change_that_breaks_a_delegation_waits_too),
-		TEST(a_guard_delays_no_read_and_no_change_elsewhere),
+		TEST(a_waiting_reader_is_recorded),
+		TEST(a_read_waits_until_the_guard_ends),
+		TEST(a_guard_refuses_only_changes_of_its_inodes),
 		TEST(nobody_else_gets_a_delegation_of_guarded_inodes),
 		TEST(a_guard_ends_with_its_session_or_a_fence),
 		TEST(a_holder_that_delivers_in_a_new_session_guards_again),

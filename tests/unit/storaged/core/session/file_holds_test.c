@@ -108,11 +108,11 @@ static bool may_read(uint64_t session, uint64_t ino)
 {
 	const struct delegations_ask ask = {.session = session, .ino = ino};
 	struct kv kv = testfs_begin_read(fs);
-	bool recalled;
-	const uint64_t in_way = delegations_find(&kv, &ask, &recalled);
+	struct delegations_obstacle found;
+	const bool is_in_way = delegations_find(&kv, &ask, &found);
 
 	testfs_end_read(fs);
-	return in_way == 0;
+	return !is_in_way;
 }
 
 static enum rfs_err change(uint64_t session, uint64_t ino)
