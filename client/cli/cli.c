@@ -5,12 +5,14 @@
 #include <getopt.h>
 #include <libgen.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "client/lib/endpoints.h"
+#include "client/lib/session.h"
 #include "client/tree/handle.h"
 #include "client/lib/failure_text.h"
 #include "client/lib/session.h"
@@ -60,6 +62,27 @@ static enum rfs_err connect_in_time(const struct cli *cli)
 	return err;
 }
 
+static void tell_of_wait(const char *reason)
+{
+	static atomic_bool has_told;
+
+	if (!atomic_exchange(&has_told, true))
+		fprintf(stderr, "raftfs: waiting: %s\n", reason);
+}
+
+void cli_set_reading(const struct cli *cli, struct raftfs *fs)
+{
+	static const DistributedFs__OldState accepted[] = {
+		[CLI_ADMINISTERS] = DISTRIBUTED_FS__OLD_STATE__OLD_ALWAYS,
+		[CLI_READS_FILES] = DISTRIBUTED_FS__OLD_STATE__OLD_NEVER,
+		[CLI_REMOVES] = DISTRIBUTED_FS__OLD_STATE__OLD_IF_FULL,
+	};
+
+	fs->accepts_old = accepted[cli->reading];
+	fs->shared->reading.still_waits =
+		cli->has_timeout ? NULL : tell_of_wait;
+}
+
 int cli_open(struct cli *cli)
 {
 	if (cli->fs != NULL)
@@ -74,6 +97,7 @@ int cli_open(struct cli *cli)
 	}
 	if (cli->has_timeout)
 		raftfs_set_timeout(cli->fs, cli->timeout_ns);
+	cli_set_reading(cli, cli->fs);
 	if (connect_in_time(cli) == RFS_ERR_OK)
 		return CLI_OK;
 	fprintf(stderr, "raftfs: %s\n", raftfs_reason());

@@ -13,6 +13,15 @@
 #include "client/lib/raftfs.h"
 #include "common/err.h"
 
+/* How a command reads where a mount has unsent changes (H25, H26). */
+enum cli_reading {
+	/* It does not wait for a lapsed delegation, so that an administrator
+	 * can see and end such a wait, and so that backups go on. */
+	CLI_ADMINISTERS = 0,
+	CLI_READS_FILES, /* it waits */
+	CLI_REMOVES,	 /* it waits, unless the cluster is full */
+};
+
 struct cli {
 	/* Which cluster to use: the value of -s, -d or -c; NULL for the
 	 * default. */
@@ -27,7 +36,8 @@ struct cli {
 	bool watch;	  /* the command repeats its output periodically */
 	bool assumes_yes; /* --yes */
 	int64_t timeout_ns;
-	bool has_timeout;  /* -t was given */
+	bool has_timeout; /* -t was given */
+	enum cli_reading reading;
 	struct raftfs *fs; /* the connection; set by cli_open() */
 	struct raftfs_who who;
 	struct host_paths *host_paths; /* private to files/host_paths.c */
@@ -58,6 +68,10 @@ void cli_use_json(struct cli *cli);
 /* Connects, unless already connected. Returns CLI_OK, or the exit code after
  * printing the reason. */
 RFS_MUST_USE int cli_open(struct cli *cli);
+
+/* Makes a new connection read as cli->reading says. Without -t, a read waits
+ * for a mount's unsent changes without a time limit, and says so once. */
+void cli_set_reading(const struct cli *cli, struct raftfs *fs);
 
 /* Call before each change. In a dry run it prints the change and returns true,
  * and the caller must skip the change. The actions are "create", "replace",

@@ -7,4 +7,6 @@
 /* Returns NULL if there is no command of that name. */
 cli_command *commands_find(const char *name);
 
+enum cli_reading commands_reading(const char *name);
+
 #endif

@@ -182,6 +182,7 @@ int main(int argc, char **argv)
 	/* Some commands look for their verb before they read any option. */
 	for (; argc > 1 && take_early_option(&cli, argv[1]); argc--, argv++)
 		argv[1] = argv[0];
+	cli.reading = commands_reading(argv[0]);
 	status = run_command(&cli, command, argc, argv);
 	host_paths_end(&cli, status);
 	raftfs_close(cli.fs);

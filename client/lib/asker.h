@@ -10,8 +10,8 @@
 
 #include "proto/files.pb-c.h"
 
-/* The state of a change that needs files which another host holds exclusively
- * (a delegation). Instead of blocking, such a change can *give way*: it fails
+/* The state of a call that needs files which another host holds exclusively
+ * (a delegation). Instead of blocking, such a call can *give way*: it fails
  * with TIMEDOUT, certainly without effect. The caller repeats it later. So the
  * wait for that host occupies no worker thread, mutex or sequence number (M11).
  */
@@ -26,8 +26,13 @@ struct holder_wait {
 	/* True if a signal to the program has ended the wait, so that the
 	 * change is not attempted again. */
 	bool is_last;
-	/* Result: the change has given way, that is, failed without effect. */
+	/* True if the program removes files. On a full cluster its reads of
+	 * names and attributes then need not wait (H26). */
+	bool is_for_removal;
+	/* Result: the call has given way, that is, failed without effect. */
 	_Atomic bool is_met;
+	/* Result: a read has given way. Its repetition costs no log entry. */
+	_Atomic bool is_read;
 };
 
 /* The user and thread on whose behalf a request is made. A zeroed struct stands
@@ -44,8 +49,9 @@ struct asker {
 	 * requests. The mount may then give a request up when that program is
 	 * killed. */
 	bool owns_calls;
-	/* Lets a change that waits for another host fail early, to be repeated
-	 * later. If NULL, changes wait up to their time limit. */
+	/* Lets a call that waits for another host fail early, to be repeated
+	 * later. If NULL, changes wait up to their time limit, and reads follow
+	 * conversation.reading. */
 	struct holder_wait *wait;
 };
 

@@ -276,7 +276,9 @@ static int run_in_lane(struct broker_link *link, unsigned int lane,
 		repeat_pin(link, lane, call->deadline_ns);
 		int eno = attempt(link, lane, request, call);
 
-		if (!is_worth_repeating(call, eno) ||
+		call->has_given_way = eno == 0 && call->gives_way_ns != 0 &&
+				      call->reply->awaits_holder;
+		if (call->has_given_way || !is_worth_repeating(call, eno) ||
 		    clock_raw_ns() >= call->deadline_ns)
 			return eno;
 		distributed_fs__file_reply__free_unpacked(call->reply, NULL);

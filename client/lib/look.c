@@ -47,6 +47,15 @@ static enum rfs_err look_up(struct raftfs *fs, uint64_t parent,
 	return run_for_attr(fs, &call, attr);
 }
 
+enum rfs_err look_up_held_dir(struct raftfs *fs, uint64_t parent,
+			      const char *name, struct raftfs_attr *attr)
+{
+	struct raftfs passing = *fs;
+
+	passing.accepts_old = DISTRIBUTED_FS__OLD_STATE__OLD_DIRECTORY;
+	return look_up(&passing, parent, name, 0, attr);
+}
+
 enum rfs_err raftfs_lookup(struct raftfs *fs, uint64_t parent, const char *name,
 			   struct raftfs_attr *attr)
 {
@@ -127,28 +136,26 @@ static enum rfs_err fill_page(DistributedFs__FileReply *reply,
 }
 
 static enum rfs_err ask_page(struct raftfs *fs, struct call *call, uint64_t ino,
-			     uint64_t cookie, bool plus)
+			     uint64_t cookie, uint32_t flags)
 {
 	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
 	call->request.ino = ino;
 	call->request.cookie = cookie;
 	call->request.count = PAGE_ENTRIES;
-	if (plus)
-		call->request.flags =
-			DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
+	call->request.flags = flags;
 	if (pastino_is(ino))
 		call->request.flags |=
 			DISTRIBUTED_FS__READDIR_FLAG__READDIR_RESUMES;
 	return session_run(fs, call);
 }
 
-enum rfs_err raftfs_readdir(struct raftfs *fs, uint64_t ino, uint64_t cookie,
-			    bool plus, struct raftfs_page *page)
+static enum rfs_err read_page(struct raftfs *fs, uint64_t ino, uint64_t cookie,
+			      uint32_t flags, struct raftfs_page *page)
 {
 	struct call call;
 	enum rfs_err err;
 
-	while ((err = ask_page(fs, &call, ino, cookie, plus)) == RFS_ERR_OK &&
+	while ((err = ask_page(fs, &call, ino, cookie, flags)) == RFS_ERR_OK &&
 	       call.reply->n_entries == 0 && call.reply->value > cookie) {
 		cookie = call.reply->value;
 		call_fini(&call);
@@ -159,6 +166,23 @@ enum rfs_err raftfs_readdir(struct raftfs *fs, uint64_t ino, uint64_t cookie,
 		call.reply = NULL; /* the page's now */
 	call_fini(&call);
 	return err;
+}
+
+enum rfs_err raftfs_readdir(struct raftfs *fs, uint64_t ino, uint64_t cookie,
+			    bool plus, struct raftfs_page *page)
+{
+	return read_page(fs, ino, cookie,
+			 plus ? DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS : 0,
+			 page);
+}
+
+enum rfs_err look_sparse_page(struct raftfs *fs, uint64_t dir, uint64_t cookie,
+			      struct raftfs_page *page)
+{
+	return read_page(fs, dir, cookie,
+			 DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS |
+				 DISTRIBUTED_FS__READDIR_FLAG__READDIR_SPARSE,
+			 page);
 }
 
 bool look_ahead_begin(struct raftfs *fs, uint64_t dir, struct call *call)

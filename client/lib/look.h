@@ -1,5 +1,6 @@
-/* Reads that only a mount needs: read-ahead of directories, and lookups that
- * avoid the default window. Not part of the interface of libraftfs. */
+/* Reads that only a mount needs: read-ahead of directories, reads beside other
+ * hosts' delegations, and lookups that avoid the default window. Not part of
+ * the interface of libraftfs. */
 #ifndef RAFTFS_CLIENT_LIB_LOOK_H
 #define RAFTFS_CLIENT_LIB_LOOK_H
 
@@ -15,6 +16,18 @@ RFS_MUST_USE bool look_ahead_begin(struct raftfs *fs, uint64_t dir,
  * the directory (a delegation). */
 RFS_MUST_USE bool look_ahead_end(struct raftfs *fs, struct call *call,
 				 struct raftfs_page *page);
+
+/* Like raftfs_readdir() with `plus`, but does not wait for the holders of the
+ * listed inodes. Such an entry has no attributes. */
+RFS_MUST_USE enum rfs_err look_sparse_page(struct raftfs *fs, uint64_t dir,
+					   uint64_t cookie,
+					   struct raftfs_page *page);
+
+/* Like raftfs_lookup(), but does not wait for the holder of a directory that it
+ * finds. Only the number and the type in *attr are then sure to be current. */
+RFS_MUST_USE enum rfs_err look_up_held_dir(struct raftfs *fs, uint64_t parent,
+					   const char *name,
+					   struct raftfs_attr *attr);
 
 /* Like raftfs_lookup() in /.raftfs/at or /.raftfs/snapshots. Returns PERM if
  * the name leads to the default window, or to an undo point made under it. */

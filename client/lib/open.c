@@ -102,6 +102,7 @@ enum rfs_err open_for_callers(struct raftfs *mount_fs, const char *where,
 	channel_set_mark(&(*fs)->shared->channel, channel_mark(first));
 	(*fs)->shared->channel.serves_callers = true;
 	(*fs)->shared->is_auxiliary = true;
+	(*fs)->shared->reading.gives_way = true;
 	return RFS_ERR_OK;
 }
 
@@ -153,7 +154,9 @@ static enum rfs_err enter_top(struct raftfs *fs, const char *dir)
 	if (strncmp(dir, above, bytes) != 0)
 		return RFS_ERR_NOENT;
 	broker_call_set_top(shared->broker, dir + bytes);
-	err = raftfs_getattr(fs, 0, &top);
+	struct raftfs passing = session_past_guards(fs);
+
+	err = raftfs_getattr(&passing, 0, &top);
 	/* The path was plain, so a node has not known FILE_OP_AS_CALLER. */
 	if (err == RFS_ERR_INVALID)
 		session_set_reason("its node is of an earlier release");

@@ -20,12 +20,17 @@
 #include "common/os/log.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "proto/file_op.h"
 #include "proto/request_fields.h"
 
 #define CLOSE_LIMIT_NS	 NS_PER_SEC
 #define UMOUNT_LIMIT_NS	 NS_PER_SEC
 #define RELEASE_LIMIT_NS NS_PER_SEC
 #define LEADER_LOOK_NS	 (5 * NS_PER_SEC)
+
+#define OLD(name) DISTRIBUTED_FS__OLD_STATE__OLD_##name
+/* The pause before a read that has given way begins again. */
+#define READ_AGAIN_US 200000u
 
 /* raftfs_reason() takes no argument. */
 static _Thread_local char last_reason[CHANNEL_REASON_MAX];
@@ -545,6 +550,9 @@ enum rfs_err session_version(struct raftfs *fs, uint64_t ino, uint64_t *version)
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
 	call.request.ino = ino;
+	/* The whole mount waits for its new session. A late change of the file
+	 * counts as concurrent with the mount's own (Q9). */
+	call.request.flags = OLD(ALWAYS);
 	session_limit_call(fs, &call);
 	identify(fs, &call);
 	const enum rfs_err err = session_run_plain(fs, &call);
@@ -680,11 +688,14 @@ static bool drive(struct raftfs *fs, struct call *call, enum call_need until)
 static enum rfs_err pass_guard(struct raftfs *fs, struct call *call)
 {
 	const struct session_guard *guard = &fs->shared->guard;
+	const bool cannot_wait =
+		asker_cannot_wait(&fs->asker, &call->request, session_root(fs));
 	const struct raftfs timed =
-		asker_cannot_wait(&fs->asker, &call->request, session_root(fs))
-			? session_within(fs, UMOUNT_LIMIT_NS)
-			: *fs;
+		cannot_wait ? session_within(fs, UMOUNT_LIMIT_NS) : *fs;
 
+	if (cannot_wait &&
+	    call->request.op == DISTRIBUTED_FS__FILE_OP__OP_GETATTR)
+		call->request.flags |= OLD(ALWAYS);
 	session_limit_call(&timed, call);
 	if (guard->before_call == NULL)
 		return RFS_ERR_OK;
@@ -704,24 +715,75 @@ static void tell_ended(struct raftfs *fs, const struct call *call)
 		answer_take(fs->answer, call->reply);
 	if (call->err != RFS_ERR_OK)
 		session_set_reason(call->reason);
-	if (call->has_given_way && fs->asker.wait != NULL)
+	if (call->has_given_way && fs->asker.wait != NULL) {
+		fs->asker.wait->is_read =
+			!call->mutation &&
+			(fs->asker.wait->is_read || !fs->asker.wait->is_met);
 		fs->asker.wait->is_met = true;
+	}
 }
 
-static int64_t gives_way_ns(const struct holder_wait *wait)
+/* --- waiting for another mount's unsent changes --- */
+
+static bool outwaits_holder(const struct raftfs *fs, const struct call *call)
 {
-	if (wait == NULL)
-		return 0;
-	return clock_raw_ns() +
-	       (wait->is_known || wait->is_expected ? 0 : INFLIGHT_RECALL_NS);
+	return !call->mutation && fs->limit_ns == 0 &&
+	       fs->shared->reading.still_waits != NULL;
 }
+
+static int64_t gives_way_ns(const struct raftfs *fs, const struct call *call)
+{
+	const struct holder_wait *wait = fs->asker.wait;
+
+	if (wait == NULL && !outwaits_holder(fs, call) &&
+	    (call->mutation || !fs->shared->reading.gives_way))
+		return 0;
+	const bool is_at_once =
+		wait != NULL && (wait->is_known || wait->is_expected ||
+				 (wait->is_met && !call->mutation));
+
+	return clock_raw_ns() + (is_at_once ? 0 : INFLIGHT_RECALL_NS);
+}
+
+static void choose_old_state(const struct raftfs *fs, struct call *call)
+{
+	const struct holder_wait *wait = fs->asker.wait;
+
+	if (!file_op_has(call->request.op, FILE_OP_READS_INODE))
+		return;
+	call->request.flags |= wait != NULL && wait->is_for_removal
+				       ? OLD(IF_FULL)
+				       : fs->accepts_old;
+}
+
+/* Returns true if the read has given way, and is ready to begin again. */
+static bool must_read_again(struct raftfs *fs, struct call *call)
+{
+	if (!call->has_given_way || !outwaits_holder(fs, call))
+		return false;
+	fs->shared->reading.still_waits(call->reason);
+	usleep(READ_AGAIN_US);
+	call_drop_reply(call);
+	call->has_given_way = false;
+	call->reason[0] = '\0';
+	call->request.session = 0;
+	free(call->request.caller_groups.data);
+	call->request.caller_groups = (ProtobufCBinaryData){0, NULL};
+	return true;
+}
+
+/* --- running a call --- */
 
 /* The mount has the session, and repeats the request if a node fails. */
 static enum rfs_err run_through_mount(struct raftfs *fs, struct call *call)
 {
-	session_limit_call(fs, call);
 	tickets_show(&fs->shared->tickets, &call->request);
-	if (broker_call_run(fs->shared->broker, call) == RFS_ERR_OK)
+	do {
+		session_limit_call(fs, call);
+		call->gives_way_ns = gives_way_ns(fs, call);
+	} while (broker_call_run(fs->shared->broker, call) != RFS_ERR_OK &&
+		 must_read_again(fs, call));
+	if (call->err == RFS_ERR_OK)
 		tickets_learn(&fs->shared->tickets, call->reply);
 	tell_ended(fs, call);
 	return call->err;
@@ -729,6 +791,7 @@ static enum rfs_err run_through_mount(struct raftfs *fs, struct call *call)
 
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
+	choose_old_state(fs, call);
 	if (fs->shared->broker != NULL)
 		return run_through_mount(fs, call);
 	if (call->saved == NULL && exchange_changes_tree(call))
@@ -737,8 +800,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 		bind_to_fence(fs, call);
 	const enum rfs_err passed = pass_guard(fs, call);
 
-	if (call->mutation)
-		call->gives_way_ns = gives_way_ns(fs->asker.wait);
+	call->gives_way_ns = gives_way_ns(fs, call);
 	call->request.may_wait |= fs->may_wait && !call->mutation;
 	call->request.shares_syncs |=
 		fs->shared->shares_syncs && call->request.data.len > 0;
@@ -776,6 +838,11 @@ enum rfs_err session_end(struct raftfs *fs, struct call *call)
 	if (fs->shared->broker != NULL)
 		return call->err;
 	(void)drive(fs, call, CALL_NEEDS_NOTHING);
+	while (must_read_again(fs, call)) {
+		if (session_begin(fs, call) != RFS_ERR_OK)
+			return call->err;
+		(void)drive(fs, call, CALL_NEEDS_NOTHING);
+	}
 	/* A change has a session, and its opening has checked the node. */
 	if (!call->mutation)
 		(void)!node_release_check(&fs->shared->channel, call);

@@ -62,6 +62,8 @@ struct raftfs {
 	/* True if no program waits for the answer to a read yet, as in
 	 * read-ahead. Sent as FileRequest.may_wait. */
 	bool may_wait;
+	/* Which reads need not wait for another mount's unsent changes. */
+	DistributedFs__OldState accepts_old;
 	/* Tells the cluster which processes lock a file or keep it open
 	 * (common/claims.h). Sent with commands that lock or pin a file. */
 	struct bytes note;
@@ -96,6 +98,18 @@ struct session_guard {
 	 * This function must not block. */
 	void (*roll_call)(void *ctx, uint64_t index);
 	void *ctx;
+};
+
+/* How a client reads where another mount has unsent changes (H25). By
+ * default a read waits until its time limit, and then fails with BUSY. */
+struct session_reading {
+	/* If true, a read without asker.wait gives way too. A mount's own
+	 * threads serve many files, so none of them may wait for one. */
+	bool gives_way;
+	/* If not NULL, a read waits without a time limit, unless it has one
+	 * from session_within(). This function is called every few seconds of
+	 * the wait, by the waiting thread, with the node's reason. */
+	void (*still_waits)(const char *reason);
 };
 
 struct conversation {
@@ -141,6 +155,7 @@ struct conversation {
 	/* A mount's hooks around calls and new sessions. Set them before any
 	 * call. Each function may be NULL. */
 	struct session_guard guard;
+	struct session_reading reading;
 	/* Cluster time (as in file timestamps) minus this host's
 	 * CLOCK_MONOTONIC_RAW, according to the last answer to a change. */
 	_Atomic int64_t file_offset_ns;
@@ -178,6 +193,16 @@ static inline struct raftfs session_within(const struct raftfs *fs,
 
 	brief.limit_ns = limit_ns;
 	return brief;
+}
+
+/* Returns a copy of the handle whose reads do not wait for a lapsed delegation,
+ * and so may lack its unsent changes (H26). No program may see the answers. */
+static inline struct raftfs session_past_guards(const struct raftfs *fs)
+{
+	struct raftfs passing = *fs;
+
+	passing.accepts_old = DISTRIBUTED_FS__OLD_STATE__OLD_ALWAYS;
+	return passing;
 }
 
 /* Returns a handle that stores each call's answer in *answer. *answer is empty

@@ -91,6 +91,7 @@ static enum rfs_err open_at(const struct cli *cli, const char *socket,
 		return err;
 	if (cli->has_timeout)
 		raftfs_set_timeout(*fs, cli->timeout_ns);
+	cli_set_reading(cli, *fs);
 	err = raftfs_connect(*fs);
 	/* The long limit is not for a node that lacks a quorum. */
 	if (err == RFS_ERR_OK)

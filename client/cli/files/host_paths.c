@@ -620,6 +620,7 @@ static bool connect_through(const struct check *check,
 		return false;
 	}
 	disconnect(cli);
+	cli_set_reading(cli, fs);
 	cli->fs = fs;
 	cli->who = (struct raftfs_who){fs->asker.uid, fs->asker.gid};
 	cli->host_paths->point = strdup(point);

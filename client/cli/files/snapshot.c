@@ -564,6 +564,8 @@ int command_snapshot(struct cli *cli, int argc, char **argv)
 		return cli_usage("snapshot",
 				 "snapshot %s does not take that option",
 				 verb->name);
+	if (verb->run == restore)
+		cli->reading = CLI_READS_FILES;
 	/* Without a schedule, the timer needs no connection. The path of a
 	 * restore may decide how to connect. */
 	status = verb->run == run || verb->run == restore ? CLI_OK

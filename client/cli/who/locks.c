@@ -90,7 +90,8 @@ static void add_what(struct grid *grid, const DistributedFs__Holding *h)
 		grid_add(grid, "open, %s",
 			 units_format_size(h->size_bytes, size, sizeof(size)));
 	else if (h->kind == HOLDING_CHANGES)
-		grid_add(grid, "%s", h->waits ? "change" : "unsent changes");
+		grid_add(grid, "%s",
+			 h->waits ? "read or change" : "unsent changes");
 	else if (h->kind == HOLDING_DELEGATION)
 		grid_add(grid, "%s", kind);
 	else if (h->kind != HOLDING_RANGE)

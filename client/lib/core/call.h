@@ -67,7 +67,7 @@ struct call {
 	/* If true, the call does not end at its deadline once it is in flight,
 	 * and is never repeated in another session. */
 	bool persists;
-	/* A change may have to wait until another client returns its delegation
+	/* A call may have to wait until another client returns its delegation
 	 * (its exclusive right to files). The node then answers with
 	 * awaits_holder. From this time (CLOCK_MONOTONIC_RAW) on, such an
 	 * answer ends the call without effect, and the caller repeats it later

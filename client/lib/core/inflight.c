@@ -11,8 +11,9 @@
 #define STALL_NS	  (5 * NS_PER_SEC)  /* as TCP's limit of other links */
 #define BACKOFF_MIN_NS	  (2 * NS_PER_MS)
 #define BACKOFF_MAX_NS	  (100 * NS_PER_MS)
-#define HOLDER_PAUSE_NS	  NS_PER_SEC /* each attempt can be a log entry */
-#define REFUSED_ROTATE_NS NS_PER_SEC /* then ask another node */
+#define HOLDER_PAUSE_NS	  NS_PER_SEC	   /* each attempt can be a log entry */
+#define CROWDED_READ_NS	  (50 * NS_PER_MS) /* see has_waited_enough() */
+#define REFUSED_ROTATE_NS NS_PER_SEC	   /* then ask another node */
 /* With a silent node; doubled each time, so that in the end one has the time
  * to find out and say that there is no quorum. */
 #define PATIENCE_MIN_NS (3 * NS_PER_SEC)
@@ -443,16 +444,31 @@ static void give_way(struct inflight *inflight, struct call *call)
 	end_call(inflight, call, RFS_ERR_TIMEDOUT);
 }
 
+/* Readers come in crowds. If each kept its thread for the time of a recall, a
+ * mount would have no worker left. So while other reads give way, a read waits
+ * only briefly. */
+static bool has_waited_enough(const struct inflight *inflight,
+			      const struct call *call, int64_t now_ns)
+{
+	if (call->gives_way_ns == 0)
+		return false;
+	return now_ns >= call->gives_way_ns ||
+	       (!call->mutation && inflight->read_gave_way_ns != 0 &&
+		now_ns - inflight->read_gave_way_ns < INFLIGHT_RECALL_NS &&
+		now_ns - call->begun_ns >= CROWDED_READ_NS);
+}
+
 /* Every node would answer alike, so this is no reason to leave it. An attempt
  * that meets the time limit would make the outcome unknown. */
 static bool await_holder(struct inflight *inflight, struct call *call,
 			 int64_t now_ns)
 {
-	const bool gives_way =
-		call->gives_way_ns != 0 && now_ns >= call->gives_way_ns;
+	const bool gives_way = has_waited_enough(inflight, call, now_ns);
 
 	inflight->refused_ns = 0;
-	if (gives_way && !call->maybe_done) {
+	if (gives_way && !call->mutation)
+		inflight->read_gave_way_ns = now_ns;
+	if (gives_way && !(call->mutation && call->maybe_done)) {
 		give_way(inflight, call);
 		return true;
 	}

@@ -113,6 +113,9 @@ struct inflight {
 	 * struct. */
 	_Atomic int64_t paused_ns;
 	_Atomic bool has_chosen_limit;
+	/* When a read last gave way to another client's delegation; 0 if none
+	 * has. */
+	int64_t read_gave_way_ns;
 	size_t queued_bytes;
 	/* Set by the I/O code: the node's TCP window is closed, so the node
 	 * takes none of the bytes queued in the socket. */

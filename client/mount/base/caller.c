@@ -188,6 +188,22 @@ bool caller_renames(pid_t thread)
 		       changed_names(read_call(thread, arguments))) == 2;
 }
 
+bool caller_removes(pid_t thread)
+{
+	uint64_t arguments[ARGUMENTS];
+
+	switch (read_call(thread, arguments)) {
+#ifdef SYS_unlink
+	case SYS_unlink:
+	case SYS_rmdir:
+#endif
+	case SYS_unlinkat:
+		return true;
+	default:
+		return false;
+	}
+}
+
 enum caller_naming caller_naming(pid_t thread)
 {
 	char text[32];
@@ -393,6 +409,15 @@ uid_t caller_user(pid_t process)
 pid_t caller_parent(pid_t process)
 {
 	return read_id(process, "\nPPid:");
+}
+
+bool caller_is_remover(pid_t thread)
+{
+	char name[32];
+
+	return read_proc(thread, "comm", 0, name, sizeof(name)) > 0 &&
+	       (!strcmp(name, "rm\n") || !strcmp(name, "rmdir\n") ||
+		!strcmp(name, "unlink\n"));
 }
 
 static bool has_kubelet_name(pid_t thread)

@@ -23,6 +23,10 @@ bool caller_sets_by_path(pid_t thread);
  * thread. */
 bool caller_renames(pid_t thread);
 
+/* Returns true if the thread is in unlink(2) or rmdir(2). Needs the permission
+ * to trace the thread. */
+bool caller_removes(pid_t thread);
+
 enum caller_naming {
 	CALLER_RUNS, /* the thread is running, so Linux shows no call */
 	CALLER_NAMES_NOTHING,
@@ -72,6 +76,9 @@ uid_t caller_user(pid_t process);
 
 /* Returns 0 if the process has no parent that the mount can see. */
 pid_t caller_parent(pid_t process);
+
+/* Returns true if the thread's program is named rm, rmdir or unlink. */
+bool caller_is_remover(pid_t thread);
 
 /* Returns true if the thread's program is named like a kubelet, or like k3s or
  * MicroK8s, which contain a kubelet. */

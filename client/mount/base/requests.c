@@ -31,6 +31,14 @@
 #define ASIDE_NS      NS_PER_SEC
 #define ASIDE_GAP_NS  (250 * NS_PER_MS) /* between any two attempts */
 #define ASIDE_LOOK_NS (20 * NS_PER_MS)
+/* An attempt of a read costs no log entry. At most ASIDE_READS are repeated in
+ * each ASIDE_LOOK_NS. */
+#define ASIDE_READ_NS (500 * NS_PER_MS)
+#define ASIDE_READS   4u
+/* rm is recognized when one of its requests is set aside. Its next requests
+ * need not go that way again for this time. */
+#define REMOVER_NS   (5 * NS_PER_SEC)
+#define REMOVERS_MAX 16u
 /* The workers need the other shared bodies. */
 #define ASIDE_BODIES (MOUNTSTATE_BODIES / 3)
 
@@ -52,6 +60,7 @@ struct request_entry {
 	bool is_interrupted; /* by any signal */
 	bool is_asked_to_end;
 	bool is_killed;
+	bool is_for_removal;  /* as in struct holder_wait */
 	int64_t look_raw_ns;  /* when its program's signals were last read */
 	int64_t aside_raw_ns; /* when it was last set aside; 0: never */
 	/* requests.lock_round when it began to wait for a lock; 0 if it does
@@ -70,6 +79,10 @@ static struct {
 	struct request_entry *aside; /* oldest first */
 	int64_t next_try_raw_ns;     /* of one of those */
 	uint64_t lock_round;	     /* requests_end_lock_waits() raises it */
+	struct remover {
+		pid_t thread;
+		int64_t until_raw_ns;
+	} removers[REMOVERS_MAX]; /* by the thread's id */
 	struct worker_thread repeater;
 	int64_t paused_until_raw_ns;
 	uint64_t used_bodies; /* a bit for each */
@@ -256,6 +269,16 @@ static bool ends_wait(const struct request_entry *entry)
 			SAVED_CALL_UNDONE);
 }
 
+/* Under the lock. */
+static bool is_known_remover(pid_t thread)
+{
+	const struct remover *remover =
+		&requests.removers[(uint32_t)thread % REMOVERS_MAX];
+
+	return thread != 0 && remover->thread == thread &&
+	       clock_raw_ns() < remover->until_raw_ns;
+}
+
 /* Under the lock. A lock can be held for days, and a read can wait for the
  * object store. */
 static void enter(struct request_entry *entry, void *buffer)
@@ -279,6 +302,8 @@ static void enter(struct request_entry *entry, void *buffer)
 	entry->wait = (struct holder_wait){
 		.is_known = entry->aside_raw_ns != 0 && entry->lock_round == 0,
 		.is_last = ends_wait(entry),
+		.is_for_removal = entry->is_for_removal ||
+				  is_known_remover((pid_t)head.pid),
 	};
 	entry->lock_round = 0;
 	if (entry->body != NULL)
@@ -420,6 +445,7 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 	saved_call_reset(&progress_of(entry)->call);
 	entry->is_interrupted = entry->is_asked_to_end = entry->is_killed =
 		false;
+	entry->is_for_removal = false;
 	entry->aside_raw_ns = 0;
 	record->thread = worker_id;
 	record->is_used = true;
@@ -562,6 +588,19 @@ ssize_t requests_reply(int fd, struct iovec *parts, int count)
 
 /* --- requests that wait for another host --- */
 
+/* A failed READ of a page raises SIGBUS in a program that maps the page. The
+ * kernel names an owner for each direct read. */
+static bool fills_pages(const struct mountstate_request *record)
+{
+	struct fuse_read_in read;
+
+	if (head_of(record).opcode != FUSE_READ)
+		return false;
+	memcpy(&read, record->bytes + sizeof(struct fuse_in_header),
+	       sizeof(read));
+	return !(read.read_flags & FUSE_READ_LOCKOWNER);
+}
+
 /* Under the lock, which is given up meanwhile. The kernel sends INTERRUPT only
  * for the first signal, which may be harmless. So the interrupted requests take
  * turns to have their program's signals read. */
@@ -577,10 +616,13 @@ static void look_at_signals(void)
 		return;
 	const uint64_t id = next->info.id;
 	const pid_t thread = next->info.caller.thread;
+	const bool needs_kill = fills_pages(record_of(next));
 
 	next->look_raw_ns = clock_raw_ns();
 	pthread_mutex_unlock(&requests.lock);
-	const bool is_asked_to_end = caller_is_asked_to_end(thread);
+	const bool is_asked_to_end = needs_kill
+					     ? caller_is_killed(thread)
+					     : caller_is_asked_to_end(thread);
 
 	pthread_mutex_lock(&requests.lock);
 	DL_FOREACH (requests.aside, entry)
@@ -593,6 +635,27 @@ static void look_at_signals(void)
 		take_back(entry);
 }
 
+/* Under the lock. */
+static void take_back_due(int64_t now_ns)
+{
+	struct request_entry *entry, *next;
+	unsigned int read_count = 0;
+
+	DL_FOREACH_SAFE (requests.aside, entry, next) {
+		const int64_t waited_ns = now_ns - entry->aside_raw_ns;
+
+		if (entry->wait.is_read) {
+			if (waited_ns >= ASIDE_READ_NS &&
+			    read_count++ < ASIDE_READS)
+				take_back(entry);
+		} else if (waited_ns >= ASIDE_NS &&
+			   now_ns >= requests.next_try_raw_ns) {
+			requests.next_try_raw_ns = now_ns + ASIDE_GAP_NS;
+			take_back(entry);
+		}
+	}
+}
+
 static int64_t repeat_due(void *ctx)
 {
 	const int64_t now_ns = clock_raw_ns();
@@ -600,11 +663,7 @@ static int64_t repeat_due(void *ctx)
 	(void)ctx;
 	pthread_mutex_lock(&requests.lock);
 	look_at_signals();
-	if (requests.aside != NULL && now_ns >= requests.next_try_raw_ns &&
-	    now_ns - requests.aside->aside_raw_ns >= ASIDE_NS) {
-		requests.next_try_raw_ns = now_ns + ASIDE_GAP_NS;
-		take_back(requests.aside);
-	}
+	take_back_due(now_ns);
 	wake_reader();
 	const bool has_work =
 		requests.aside != NULL || requests.to_repeat != NULL;
@@ -680,9 +739,21 @@ void requests_set_aside(uint64_t id, bool is_interrupted)
 
 	pthread_mutex_unlock(&requests.lock);
 	CHECK(entry != NULL);
-	entry->is_killed = caller_is_killed(entry->info.caller.thread);
+	const pid_t thread = entry->info.caller.thread;
+	const bool may_remove = entry->aside_raw_ns == 0 &&
+				entry->wait.is_read &&
+				!entry->wait.is_for_removal;
+	const bool is_remover = may_remove && caller_is_remover(thread);
+	const bool is_found_removing =
+		is_remover || (may_remove && caller_removes(thread));
+
+	entry->is_killed = caller_is_killed(thread);
+	entry->is_for_removal = entry->wait.is_for_removal || is_found_removing;
 
 	pthread_mutex_lock(&requests.lock);
+	if (is_remover)
+		requests.removers[(uint32_t)thread % REMOVERS_MAX] =
+			(struct remover){thread, clock_raw_ns() + REMOVER_NS};
 	table_remove(&requests.unanswered, entry);
 	if (entry->body != NULL && !entry->has_private_body &&
 	    are_bodies_scarce())
@@ -692,7 +763,7 @@ void requests_set_aside(uint64_t id, bool is_interrupted)
 	entry->is_interrupted |= is_interrupted;
 	entry->aside_raw_ns = clock_raw_ns();
 	DL_APPEND(requests.aside, entry);
-	if (ends_wait(entry) || has_lock_answer(entry))
+	if (ends_wait(entry) || is_found_removing || has_lock_answer(entry))
 		take_back(entry);
 	if (requests.repeater.turn == NULL)
 		worker_thread_init(&requests.repeater, repeat_due, NULL);

@@ -27,6 +27,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "client/lib/look.h"
 #include "client/lib/session.h"
 #include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/ops/commit.h"
@@ -527,7 +528,9 @@ static enum rfs_err read_page(struct mount *mount, struct raftfs *fs,
 	struct raftfs noting = session_noting(fs, &answer);
 	struct raftfs_page page;
 	enum rfs_err err =
-		raftfs_readdir(&noting, ino, dir->cookie, with_attr, &page);
+		with_attr ? look_sparse_page(&noting, ino, dir->cookie, &page)
+			  : raftfs_readdir(&noting, ino, dir->cookie, false,
+					   &page);
 
 	if (err != RFS_ERR_OK)
 		return err;

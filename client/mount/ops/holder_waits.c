@@ -1,10 +1,11 @@
-/* Moves the waits of changes of directories out of the kernel's locks. */
+/* Moves waits for other hosts out of the kernel's locks of directories. */
 #include "client/mount/ops/holder_waits.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "client/lib/look.h"
 #include "client/mount/base/caller.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/ops/dentries.h"
@@ -143,13 +144,14 @@ void holder_waits_expect(fuse_req_t req, uint64_t dir)
 /* Returns the inode with this name if it is a directory, else 0. */
 static uint64_t find_dir(fuse_req_t req, uint64_t parent, struct bytes name)
 {
+	const char *text = (const char *)name.data;
 	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
+	enum rfs_err err =
+		dentries_find(mount_of(req), &fs, parent, text, &attr);
 
-	if (dentries_find(mount_of(req), &fs, parent, (const char *)name.data,
-			  &attr) != RFS_ERR_OK)
-		return 0;
-	return S_ISDIR(attr.mode) ? attr.ino : 0;
+	(void)holder_waits_pass_lookup(req, parent, text, &err, &attr);
+	return err == RFS_ERR_OK && S_ISDIR(attr.mode) ? attr.ino : 0;
 }
 
 /* A change also waits for the holder of a directory that it moves or removes.
@@ -264,5 +266,20 @@ bool holder_waits_stop_walk(fuse_req_t req)
 		return true;
 	(void)forget(restart.thread);
 	fuse_reply_err(req, EINTR);
+	return true;
+}
+
+/* --- lookups --- */
+
+bool holder_waits_pass_lookup(fuse_req_t req, uint64_t parent, const char *name,
+			      enum rfs_err *err, struct raftfs_attr *attr)
+{
+	struct raftfs fs = mount_fs(req);
+
+	if (*err != RFS_ERR_TIMEDOUT || !fs.asker.wait->is_met ||
+	    look_up_held_dir(&fs, parent, name, attr) != RFS_ERR_OK ||
+	    !S_ISDIR(attr->mode))
+		return false;
+	*err = RFS_ERR_OK;
 	return true;
 }

@@ -11,6 +11,9 @@
  * begins the system call once more. The call now waits in the first GETATTR of
  * its path, where the kernel has no lock.
  *
+ * The kernel also locks the parent during the LOOKUP of a held directory. That
+ * request is answered, and the call waits in the GETATTR that follows (H25).
+ *
  * Thread-safe.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_HOLDER_WAITS_H
@@ -36,6 +39,12 @@ bool holder_waits_restart(fuse_req_t req, const struct command *command,
  * of each GETATTR that names no open file. Returns true if it has set the
  * request aside, or has answered it. */
 bool holder_waits_stop_walk(fuse_req_t req);
+
+/* Call it with the result of a LOOKUP. If the request would wait for the holder
+ * of the directory that it finds, sets *err to OK, fills in *attr and returns
+ * true. The attributes are old, so the kernel must not cache them. */
+bool holder_waits_pass_lookup(fuse_req_t req, uint64_t parent, const char *name,
+			      enum rfs_err *err, struct raftfs_attr *attr);
 
 /* Returns true if a restarted call has yet to send its GETATTR, and its path
  * passes this directory. No reply may then let the kernel cache the directory's

@@ -8,6 +8,7 @@
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/exports.h"
+#include "client/mount/ops/holder_waits.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
 #include "common/pastino.h"
@@ -25,15 +26,19 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		return;
 	deleg_acquire_named(&mount->deleg, &fs, parent, name);
 	lend_begin(&lend, &mount->leases, mount_request(req), DEADLINE_ENTRY);
-	const enum rfs_err err = dentries_find(mount, &fs, parent, name, &attr);
+	enum rfs_err err = dentries_find(mount, &fs, parent, name, &attr);
+	const bool is_held =
+		holder_waits_pass_lookup(req, parent, name, &err, &attr);
 	/* Private moments refuse names to ordinary users every day. These need
 	 * the true error, even if the kernel then drops the name. */
 	const bool is_private = pastino_is(parent) && fs.asker.uid != 0;
 
 	if (err == RFS_ERR_OK && dentries_prepare(req, parent, name, &attr))
 		return;
-	if (mount->leases.is_enabled &&
-	    (err == RFS_ERR_OK || err == RFS_ERR_NOENT))
+	if (is_held && !mount->leases.is_enabled)
+		reply_uncached_entry(req, parent, &attr);
+	else if (mount->leases.is_enabled &&
+		 (err == RFS_ERR_OK || err == RFS_ERR_NOENT))
 		reply_lent_entry(
 			req, &lend,
 			&(struct lend_entry){

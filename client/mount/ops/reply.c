@@ -98,18 +98,29 @@ bool reply_prepare_entry(struct mount *mount, struct raftfs *fs,
 	return true;
 }
 
-void reply_entry(fuse_req_t req, uint64_t parent,
-		 const struct raftfs_attr *attr)
+static void send_entry(fuse_req_t req, uint64_t parent,
+		       const struct raftfs_attr *attr, double timeout_s)
 {
 	struct mount *mount = fuse_req_userdata(req);
 	struct raftfs fs = mount_fs(req);
 	struct fuse_entry_param entry;
 
-	if (!reply_prepare_entry(mount, &fs, parent, attr,
-				 mount->attr_timeout_s, &entry))
+	if (!reply_prepare_entry(mount, &fs, parent, attr, timeout_s, &entry))
 		fuse_reply_err(req, ENOMEM);
 	else if (fuse_reply_entry(req, &entry) != 0)
 		inodes_forget(&mount->inodes, attr->ino, 1);
+}
+
+void reply_entry(fuse_req_t req, uint64_t parent,
+		 const struct raftfs_attr *attr)
+{
+	send_entry(req, parent, attr, mount_of(req)->attr_timeout_s);
+}
+
+void reply_uncached_entry(fuse_req_t req, uint64_t parent,
+			  const struct raftfs_attr *attr)
+{
+	send_entry(req, parent, attr, 0);
 }
 
 bool reply_prepare_lent(struct mount *mount, struct raftfs *fs,

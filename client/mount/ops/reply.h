@@ -11,6 +11,10 @@
 void reply_entry(fuse_req_t req, uint64_t parent,
 		 const struct raftfs_attr *attr);
 
+/* Like reply_entry(), but the kernel must ask again before it uses `attr`. */
+void reply_uncached_entry(fuse_req_t req, uint64_t parent,
+			  const struct raftfs_attr *attr);
+
 /* Answers a LOOKUP with -o lease, which may let the kernel cache the result.
  * name->attr is NULL if the name does not exist. */
 void reply_lent_entry(fuse_req_t req, struct lend *lend,

@@ -113,6 +113,30 @@ static void a_change_gives_way_to_a_slow_holder(void **state)
 	assert_int_equal(call.err, RFS_ERR_TIMEDOUT);
 }
 
+/* A lost attempt of a read has no effect, so it needs no probe. */
+static void readers_give_way_soon_once_one_has(void **state)
+{
+	struct call first = {.deadline_ns = 30 * NS_PER_SEC,
+			     .gives_way_ns = 2 * NS_PER_SEC};
+	struct call second = {.deadline_ns = 30 * NS_PER_SEC,
+			      .gives_way_ns = 4 * NS_PER_SEC};
+	struct inflight inflight;
+
+	(void)state;
+	begin(&inflight, &first);
+	inflight_link_lost(&inflight, NS_PER_SEC);
+	inflight_connected(&inflight, 1);
+	send_now(&inflight, &first, 2);
+	assert_true(answer(&inflight, &first, &held, 2));
+	assert_true(first.has_given_way);
+	inflight_add(&inflight, &second, 2 * NS_PER_SEC);
+	send_now(&inflight, &second, 2);
+	assert_false(answer(&inflight, &second, &held, 2));
+	send_now(&inflight, &second, 3);
+	assert_true(answer(&inflight, &second, &held, 3));
+	assert_true(second.has_given_way);
+}
+
 /* The first attempt may still arrive. Returns whether the probe's answer ends
  * the call. */
 static bool withdraw(struct call *call, enum rfs_err probe_err)
@@ -231,6 +255,7 @@ int main(void)
 			a_stop_ends_all_calls_but_those_for_the_status),
 		cmocka_unit_test(a_renewal_does_not_end_an_upload_in_a_pause),
 		cmocka_unit_test(a_change_gives_way_to_a_slow_holder),
+		cmocka_unit_test(readers_give_way_soon_once_one_has),
 		cmocka_unit_test(a_change_gives_way_only_if_it_cannot_happen),
 		cmocka_unit_test(
 			a_wait_for_a_holder_has_a_known_outcome_at_its_limit),
