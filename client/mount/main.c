@@ -297,12 +297,18 @@ static int reach_tree(struct mount *mount, struct options *options)
 	int status =
 		connect_cluster(mount->fs, waits ? options->timeout_ns : 0);
 
+	/* After a crash of this host, its own earlier mount may still guard the
+	 * path. A boot must not wait for the end of that session. */
+	mount->fs->accepts_old = DISTRIBUTED_FS__OLD_STATE__OLD_ALWAYS;
 	if (status == EXIT_SUCCESS && options->typed != NULL)
 		status = find_subdir(options, mount->fs);
 	/* Before check_remote(): no kernel has checked this path. */
 	if (status == EXIT_SUCCESS && options->subdir != NULL)
 		status = enter_subdir(options->subdir, mount);
-	return status == EXIT_SUCCESS ? check_remote(mount) : status;
+	if (status == EXIT_SUCCESS)
+		status = check_remote(mount);
+	mount->fs->accepts_old = DISTRIBUTED_FS__OLD_STATE__OLD_NEVER;
+	return status;
 }
 
 static int inherited(int fd)

@@ -78,6 +78,7 @@ void mount_guard_calls(struct mount *mount, bool delegates_or_lends)
 					.after_call = after_call,
 					.roll_call = on_roll_call,
 					.ctx = mount};
+	mount->fs->shared->reading.gives_way = true;
 	if (delegates_or_lends)
 		guard->before_call = before_call;
 }

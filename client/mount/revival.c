@@ -50,7 +50,8 @@ static bool is_revivable(char reply[MOUNTCTL_TEXT_BYTES])
 static bool has_root(struct raftfs *fs, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct raftfs_attr attr;
-	const enum rfs_err err = raftfs_getattr(fs, subdir_root(), &attr);
+	struct raftfs passing = session_past_guards(fs);
+	const enum rfs_err err = raftfs_getattr(&passing, subdir_root(), &attr);
 
 	if (err == RFS_ERR_OTHER_CLUSTER)
 		return refuse(reply, OTHER_CLUSTER, AGAIN);

@@ -598,6 +598,7 @@ uint8_t *broker_scope_answer(const struct broker_scope *scope,
 	} else {
 		own.err = err;
 		own.reason = errand.call.reason;
+		own.awaits_holder = errand.call.has_given_way;
 		reply = &own;
 	}
 	*bytes = distributed_fs__file_reply__get_packed_size(reply);

@@ -38,6 +38,7 @@ static void look_at(struct invalidate *invalidate,
 		    const struct files_seen *seen)
 {
 	struct raftfs fs = *invalidate->cache->fs;
+	struct holder_wait wait = {.is_known = true};
 	struct raftfs_attr attr;
 	uint64_t version;
 	const bool is_delegated =
@@ -52,6 +53,8 @@ static void look_at(struct invalidate *invalidate,
 	}
 	/* Each look during a stream would cost a commit for the lease. */
 	fs.may_wait = files_has_dirty(invalidate->files, seen->ino);
+	/* A file that another host holds keeps its mark for the next look. */
+	fs.asker.wait = &wait;
 	if (!is_delegated && cache_getattr(invalidate->cache, &fs, seen->ino,
 					   &attr) != RFS_ERR_OK)
 		return;

@@ -60,10 +60,11 @@ static enum rfs_err removed(void *ctx, uint64_t ino)
 /* Is it still there? If it has no name, pin it in the new session. */
 static enum rfs_err keep_again(struct orphans *orphans, uint64_t ino)
 {
+	struct raftfs passing = session_past_guards(orphans->fs);
 	struct raftfs_attr attr;
 
 	files_forget_pin(orphans->files, ino);
-	enum rfs_err err = raftfs_getattr(orphans->fs, ino, &attr);
+	enum rfs_err err = raftfs_getattr(&passing, ino, &attr);
 
 	if (err == RFS_ERR_OK && attr.nlink == 0)
 		err = files_pin(orphans->files, orphans->fs, ino);

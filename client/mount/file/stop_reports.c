@@ -221,7 +221,8 @@ static int64_t report_stopped_mount(struct raftfs *fs,
 static int64_t report(void *ctx)
 {
 	struct stop_reports *reports = ctx;
-	struct raftfs brief = session_within(reports->fs, REQUEST_NS);
+	const struct raftfs passing = session_past_guards(reports->fs);
+	struct raftfs brief = session_within(&passing, REQUEST_NS);
 	struct stop_reports_file all[1 + REQUEST_STOPS_PATHS_MAX] = {{0}};
 	struct stop_reports_file *named = all + 1;
 	uint64_t *inos;

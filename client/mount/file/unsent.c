@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/file/unsent_write.h"
 #include "common/os/clock.h"
@@ -215,7 +216,10 @@ bool unsent_save(struct raftfs *fs, struct files *files)
 	pthread_mutex_lock(&saving);
 	if (!state->is_saved && saved_changes_are_kept() &&
 	    saved_changes_exist()) {
-		state->eno = save(state, fs, files);
+		/* The guard in the way may be this mount's own. */
+		struct raftfs passing = session_past_guards(fs);
+
+		state->eno = save(state, &passing, files);
 		state->is_saved = state->eno == 0;
 		free_blocks_at_failure = free_blocks(state);
 	}

@@ -274,6 +274,8 @@ static enum rfs_err recover(struct change *change, bool *was_done)
 	const enum rfs_err err =
 		find_result(change, checked_word_get(&change->saved->ino));
 
+	if (err == RFS_ERR_TIMEDOUT && asker_will_repeat(&fs->asker))
+		return err;
 	return err == RFS_ERR_OK ? err : RFS_ERR_UNKNOWN;
 }
 
