@@ -222,8 +222,21 @@ def add_note(strike: Strike, path: str, sessions: set[int]) -> None:
     strike.mark(volume.name)
 
 
+def read_closed(strike: Strike, path: str, content: bytes, sessions: set[int]) -> None:
+    """Another client gets the whole of a closed file, unless the session of its writer has ended (H25)."""
+    lab, host, copy = strike.lab, strike.volume.host, strike.volume.host.dir / "early"
+    copy.unlink(missing_ok=True)
+    reader = lab.raftfs("get", path, copy)
+    if lab.timeline.finish(reader, strike.volume.name):
+        is_old = copy.read_bytes() != content
+    else:
+        is_old = "no such file" in reader.output().lower()
+    if is_old and sessions & host.sessions() and not strike.volume.cause_of_loss():
+        raise Failure(f"{path} was closed on {host.name}, and a reader did not wait for all of it")
+
+
 def slow_link(strike: Strike) -> None:
-    """The link slows down during a copy, and another client adds a file to that directory. That excuses nothing."""
+    """The link slows down during a copy. Other clients read a file, and add one beside it. That excuses nothing."""
     lab, volume, host = strike.lab, strike.volume, strike.volume.host
     if host.is_exclusive or host.node or not host.is_fast or volume.is_stopped:
         return
@@ -231,18 +244,21 @@ def slow_link(strike: Strike) -> None:
     photo.write_bytes(strike.random.randbytes(PHOTO_BYTES))
     rate, sessions = strike.random.choice(SLOW_RATES), host.sessions()
     lab.insist("mkdir", "-p", f"/{volume.name}/{name}")
-    with ThreadPoolExecutor(1) as pool, host.thin_upload("100mbit") as set_rate:
+    with ThreadPoolExecutor(2) as pool, host.thin_upload("100mbit") as set_rate:
         copier = Command("sh", "-c", f'"$2" -B "$3" "$1"; for i in $(seq {PHOTO_COUNT}); do '
                          'cp "$0" "$1/$i" && echo closed $i; done', photo, host.path / name, sys.executable, BURST)
         volume.wait("the first photos", lambda: copier.ended() or f"closed {PHOTO_COUNT // 2}" in copier.output())
         set_rate(rate)
         strike.announce(f"{host.name} at {rate}")
         intruder = pool.submit(add_note, strike, f"/{volume.name}/{name}/note", sessions)
+        readers = [pool.submit(read_closed, strike, f"/{volume.name}/{name}/{number}", photo.read_bytes(), sessions)
+                   for number in re.findall(r"closed (\d+)", copier.output())[-1:]]
         time.sleep(strike.duration_s)
         set_rate("1gbit")
         lab.timeline.finish(copier, volume.name)
         is_synced = lab.timeline.finish(Command("sync", host.path), volume.name)
-        intruder.result()
+        for other in intruder, *readers:
+            other.result()
     if volume.cause_of_loss():
         return
     if host.has_stopped():

@@ -14,15 +14,16 @@ for n in 1 2 3; do
 	mounts+=("$W/n$n/data")
 done
 start 1 2 3
-has_risen() { [[ $(rfs 1 status) == *'cluster version 32'* ]]; }
+has_risen() { [[ $(rfs 1 status) == *'cluster version 33'* ]]; }
 # The mount accepts 512 KiB at once, however slow the cluster has been before (H18).
 head -c 400000 /dev/urandom >"$W/source"
-mkdir "$W/mnt" && mounts+=("$W/mnt")
+mkdir "$W/"{mnt,other} && mounts+=("$W/"{mnt,other})
 mount_it() {
 	in_node 1 "$MOUNT" -f -o commit=30,timeout=60 "$W/n1/run/files.sock" "$W/mnt" 2>"$W/mnt.log" &
 	wait_until 20 mountpoint -q "$W/mnt"
 }
-wait_until 60 serving && wait_until 30 has_risen && mount_it
+wait_until 60 serving && wait_until 30 has_risen && mount_it &&
+	in_node 2 "$MOUNT" -o commit=0 "$W/n2/run/files.sock" "$W/other"
 ok "a node has a mount with -o commit" $?
 
 leave_free() { # MiB, on each node
@@ -37,7 +38,8 @@ leave_free() { # MiB, on each node
 # together, so the mount sends the data of "new" as a deposit, and not in the log.
 copy_and_fill() { # directory, MiB to leave
 	local name status
-	make_leader 1 && mkdir "$W/mnt/$1" && burst "$W/mnt/$1" || return
+	make_leader 1 && mkdir -p "$W/mnt/$1/trash" && touch "$W/mnt/$1/"{junk,trash/junk} &&
+		burst "$W/mnt/$1"{/trash,} || return
 	for name in old older oldest; do cp "$W/source" "$W/mnt/$1/$name" || return; done
 	# The read of a large file waits for its commit.
 	cmp "$W/source" "$W/mnt/$1/oldest" || return
@@ -67,9 +69,11 @@ ok "the mount reads all that has no unsent change (H24)" $?
 ok "so does another user, whose path needs the ACL of the changed directory" $?
 ! timeout 20 mkdir "$W/mnt/second/more" 2>"$W/error" && grep -q 'No space left' "$W/error"
 ok "it refuses new names" $?
-timeout 20 rm "$W/mnt/second/older" && ! rfs 2 -t 60 stat /second/older 2>/dev/null
+timeout 20 rm "$W/mnt/second/older" && ! rfs 2 -t 60 rm /second/older 2>"$W/error" && grep -qi 'no such' "$W/error"
 ok "it removes a file beside the waiting one" $?
-rfs 2 -t 60 rm /second/old
-ok "another host's removal there need not wait for room (H22)" $?
+rfs 2 -t 60 rm /second/old && timeout 60 rm -r "$W/other/second/"{junk,trash}
+ok "another host's removals there need not wait for room (H22, H26)" $?
+! timeout 2 ls "$W/other/second" && ! rfs 2 -t 1 cat /second/oldest 2>"$W/error" && grep -q 'unsent changes' "$W/error"
+ok "its other reads wait" $?
 timeout 20 cmp "$W/source" "$W/mnt/second/oldest" && timeout 20 rm "$W/mnt/large" && wait_until 60 has_arrived second
 ok "a removal on the mount makes room, and the file arrives" $?

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A fast mount is cut off with unsent changes. Readers go on, changes wait while its session lives (H20),
+# A fast mount is cut off with unsent changes. Reads and changes wait while its session lives (H20, H25),
 # snapshots and backups name it (H23), and a fence ends the wait.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
@@ -12,7 +12,7 @@ extra_conf="storage { session_timeout = 10min }
 client far { $(cat "$W/n2/key.line") allow = rw:/ squash = none }" node_conf 1 >"$W/n1/raftfs.conf"
 sed 's/^self.*/self = far/; s|/n1/node.key|/n2/node.key|' "$W/n1/raftfs.conf" >"$conf"
 start 1
-has_risen() { [[ $(rfs 1 status) == *'cluster version 32'* ]]; }
+has_risen() { [[ $(rfs 1 status) == *'cluster version 33'* ]]; }
 wait_until 60 serving && wait_until 30 has_risen && record_log 1 &&
 	mount_tree "$(sockets_from 1)" "$W/near" commit=0,hard &&
 	in_node 2 "$MOUNT" -o commit=300,hard "$conf" "$W/far" && rfs 1 mkdir /own &&
@@ -34,8 +34,9 @@ has_passed() { [ -e "$W/passed" ]; }
 holder() { awk '/unsent changes/ { print $1 }' "$W/locks"; }
 names_holder() { "$@" 2>"$W/said" >/dev/null && grep -q "may lack unsent changes of .*far[^,]* (session $(holder))" "$W/said"; }
 
-delegate "$W/owner" && collide one && [ "$(rfs 1 ls /one)" = old ] && ! has_passed
-ok "a reader goes on, and raftfs locks shows for whom a change waits" $?
+delegate "$W/owner" && collide one && ! rfs 1 -t 14 ls /one 2>"$W/said" && grep -q 'far.*unsent changes' "$W/said" &&
+	! has_passed
+ok "a reader waits too, and raftfs locks shows for whom a change waits" $?
 rfs 1 locks --json /one 2>/dev/null | tr -d ' \n' | grep -q '"kind":"changes","exclusive":true,"waits":true'
 ok "so does its JSON" $?
 names_holder rfs 1 snapshot create early && names_holder rfs 1 backup "$W/early.tar" &&

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Changes wait for a silent holder as for a lock, and keep no other program of their host waiting (M11).
+# Reads and changes wait for a silent holder as for a lock, and keep no other program of their host waiting (H25, M11).
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -17,10 +17,12 @@ holder=$!
 "$MOUNT" -f -o timeout=5s "$(sockets_from 1)" "$W/near" 2>"$W/near.log" &
 near=$!
 "$ON" 2 "$MOUNT" -f -o fast,nosuspend,timeout=5s "$conf" "$W/far" 2>"$W/far.log" &
+far=$!
 "$MOUNT" -f -o timeout=5s "$(sockets_from 1)" "$W/gone" 2>"$W/gone.log" &
+gone=$!
 for name in holder near far gone; do wait_until 20 mountpoint -q "$W/$name"; done
 
-python3 -B tests/system/sessions/waiting.py "$W" "$MOUNT" "$holder" "$near" "$B/raftfs" >"$W/results"
+python3 -B tests/system/sessions/waiting.py "$W" "$MOUNT" "$B/raftfs" "$holder" "$near" "$far" "$gone" >"$W/results"
 ok "the scenes run to their end" $?
-kill -CONT "$holder"
+kill -CONT "$holder" "$far" "$gone" 2>/dev/null
 count_results "$W/results"
