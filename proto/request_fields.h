@@ -31,6 +31,20 @@ request_session_ms(const DistributedFs__FileRequest *request)
 	return request->length;
 }
 
+/* OP_UNLINK, OP_RMDIR and OP_RENAME of root: the user for whom the rule of
+ * sticky directories must hold; 0 for none. */
+static inline void request_set_sticky_uid(DistributedFs__FileRequest *request,
+					  uint32_t uid)
+{
+	request->cookie = uid;
+}
+
+static inline uint32_t
+request_sticky_uid(const DistributedFs__FileRequest *request)
+{
+	return (uint32_t)request->cookie;
+}
+
 /* OP_SETTLE: the client has seen all removals of files up to this log index. If
  * it still has such a file open, it has already asked the cluster to keep that
  * file. */

@@ -6,6 +6,7 @@
 #include "client/lib/convert.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/session.h"
+#include "proto/request_fields.h"
 #include "proto/client_dir.h"
 
 static void change_init(struct call *call, DistributedFs__FileOp op,
@@ -183,6 +184,7 @@ static enum rfs_err remove_name(struct raftfs *fs, DistributedFs__FileOp op,
 	change_init(&call, op, who);
 	call.request.ino = parent;
 	call.request.name = field;
+	request_set_sticky_uid(&call.request, fs->sticky_uid);
 	return change_run(fs, &call, NULL);
 }
 
@@ -219,6 +221,7 @@ enum rfs_err raftfs_rename(struct raftfs *fs, struct raftfs_who who,
 	call.request.target_ino = new_parent;
 	call.request.target_name = to;
 	call.request.flags = flags;
+	request_set_sticky_uid(&call.request, fs->sticky_uid);
 	return change_run(fs, &call, NULL);
 }
 

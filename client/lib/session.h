@@ -57,6 +57,9 @@ struct raftfs {
 	 * only while the locks of that session last. A write-back of cached
 	 * data has its own fence instead. */
 	uint64_t fence;
+	/* If not 0, a removal or rename of root obeys the rule of sticky
+	 * directories as if this user had made it. */
+	uint32_t sticky_uid;
 	/* receives the answer of each call; may be NULL */
 	struct answer *answer;
 	/* True if no program waits for the answer to a read yet, as in

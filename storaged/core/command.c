@@ -68,6 +68,10 @@ uint8_t command_version(const struct command *command)
 
 	if (command->rise != 0)
 		return command->rise;
+	if (command->shows_lock)
+		return COMMAND_VERSION_SHOWN_LOCKS;
+	if (command->sticky_uid != 0)
+		return COMMAND_VERSION_STICKY;
 	if (command->keeps_times)
 		return COMMAND_VERSION_TIMES;
 	if (command->slice_hashes.bytes > 0)
@@ -853,6 +857,8 @@ enum rfs_err command_encode(const struct command *command, void *image,
 	CHECK(row != NULL);
 	CHECK(form != NULL || command->hold_traits == 0);
 	CHECK(!command->depth_limited || command->op == COMMAND_RENAME);
+	CHECK(!command->shows_lock || command->linux_locks);
+	CHECK(!command->sticky_uid || op_has(command->op, OP_REMOVES_NAME));
 	CHECK(!command->masked || op_has(command->op, OP_MASKED));
 	CHECK(command->op != COMMAND_RENAME || command->depth_limited ||
 	      !(command->flags & COMMAND_WHITEOUT));
@@ -867,8 +873,10 @@ enum rfs_err command_encode(const struct command *command, void *image,
 	writer_u64le(&w, command->seq);
 	writer_u64le(&w, command->acked_below);
 	write_fields(&w, command, row->fields | (form ? form->fields : 0));
-	if (command->note.bytes > 0)
+	if (command->note.bytes > 0 || command->shows_lock)
 		write_short(&w, command->note);
+	if (command->sticky_uid != 0)
+		writer_u32le(&w, command->sticky_uid);
 	if (w.bad)
 		return RFS_ERR_FULL;
 	*bytes = writer_bytes(&w);
@@ -1045,6 +1053,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 			       version >= COMMAND_VERSION_TIMES;
 	command->linux_locks = command->op == COMMAND_LOCK &&
 			       version >= COMMAND_VERSION_LINUX_LOCKS;
+	command->shows_lock = command->op == COMMAND_LOCK &&
+			      version >= COMMAND_VERSION_SHOWN_LOCKS;
 	if (command->op == COMMAND_NOOP && version >= COMMAND_VERSION_SLICES)
 		command->rise = version;
 	command->session = reader_u64le(&r);
@@ -1053,6 +1063,9 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	read_fields(&r, command, row->fields | (form ? form->fields : 0));
 	if (version >= COMMAND_VERSION_NOTES && (row->traits & OP_NOTED))
 		command->note = read_view(&r, reader_u16le(&r));
+	if (version >= COMMAND_VERSION_STICKY &&
+	    (row->traits & OP_REMOVES_NAME))
+		command->sticky_uid = reader_u32le(&r);
 	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))
 		split_mode(command);
 	/* Refuse trailing bytes, and a format other than the one that the

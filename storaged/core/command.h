@@ -127,6 +127,8 @@
 #define COMMAND_VERSION_PINS 32u
 /* This format added AWAIT_HOLDER. */
 #define COMMAND_VERSION_READERS 33u
+#define COMMAND_VERSION_SHOWN_LOCKS 33u /* command.shows_lock */
+#define COMMAND_VERSION_STICKY 33u /* command.sticky_uid */
 
 /* The most items in one THIN_WINDOW, and the bytes of each item. An item
  * removes one kept past state. It has three timestamps: of that state and of
@@ -771,6 +773,9 @@ struct command {
 	/* LOCK: follow the rules of Linux, not the old rules in
 	 * common/locktable.h. */
 	bool linux_locks;
+	/* LOCK: the first lock of a directory recalls the directory's leases,
+	 * because its attributes show that it has locks (M16). */
+	bool shows_lock;
 	/* LEASE: true if the lease gives way to writers. A writer is a session
 	 * that must wait for the lease to end before it can change an inode.
 	 * Until the writer has made its change, no other session gets a new
@@ -788,6 +793,10 @@ struct command {
 	 * program's umask removed from the mode. They are put back in a
 	 * directory with a default ACL, where the umask does not apply. */
 	uint32_t masked;
+	/* UNLINK, RMDIR, RENAME: if not 0, the rule of sticky directories is
+	 * checked for this user. A mount's kernel has checked all else, but for
+	 * the file that had the name at its lookup. */
+	uint32_t sticky_uid;
 	uint32_t uid;
 	uint32_t gid;
 	uint64_t rdev;

@@ -117,6 +117,7 @@ static const struct op_row rows[] = {
 		.name = "unlink",
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
+		.later = {COMMAND_VERSION_STICKY},
 		.traits = OP_FILE_NAME | OP_REMOVES_NAME | OP_BATCHED |
 			OP_REMOTE_BATCHED,
 		.fields = F_ENTRY,
@@ -125,6 +126,7 @@ static const struct op_row rows[] = {
 		.name = "rmdir",
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
+		.later = {COMMAND_VERSION_STICKY},
 		.traits = OP_FILE_NAME | OP_REMOVES_NAME | OP_BATCHED |
 			OP_REMOTE_BATCHED,
 		.fields = F_ENTRY,
@@ -133,7 +135,8 @@ static const struct op_row rows[] = {
 		.name = "rename",
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
-		.later = {COMMAND_VERSION_DEPTH, COMMAND_VERSION_ACL},
+		.later = {COMMAND_VERSION_DEPTH, COMMAND_VERSION_ACL,
+			COMMAND_VERSION_STICKY},
 		.traits = OP_FILE_NAME | OP_REMOVES_NAME | OP_BATCHED |
 			OP_REMOTE_BATCHED,
 		.fields = F_ENTRY | F_TARGET | F_TARGET_NAME | F_FLAGS,
@@ -308,7 +311,8 @@ static const struct op_row rows[] = {
 		.name = "lock",
 		.op_class = OP_CLASS_LOCK,
 		.since = COMMAND_VERSION_LOCKS,
-		.later = {COMMAND_VERSION_LINUX_LOCKS, COMMAND_VERSION_NOTES},
+		.later = {COMMAND_VERSION_LINUX_LOCKS, COMMAND_VERSION_NOTES,
+			COMMAND_VERSION_SHOWN_LOCKS},
 		.traits = OP_NOTED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_DATA,
 		.flags = COMMAND_LOCK_RELEASE | COMMAND_LOCK_CANCEL |

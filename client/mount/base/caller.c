@@ -337,6 +337,11 @@ bool caller_overrides_modes(pid_t thread)
 	return read_capabilities(thread) >> CAP_DAC_OVERRIDE & 1;
 }
 
+bool caller_overrides_owners(pid_t thread)
+{
+	return read_capabilities(thread) >> CAP_FOWNER & 1;
+}
+
 uint64_t caller_capabilities(pid_t thread)
 {
 	struct stat own, other;

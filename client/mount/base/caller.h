@@ -55,8 +55,9 @@ bool caller_is_killed(pid_t thread);
  * see the thread. */
 bool caller_is_asked_to_end(pid_t thread);
 
-/* Returns true if the thread has CAP_DAC_OVERRIDE. */
+/* Return true if the thread has CAP_DAC_OVERRIDE, or CAP_FOWNER. */
 bool caller_overrides_modes(pid_t thread);
+bool caller_overrides_owners(pid_t thread);
 
 /* Returns the thread's effective capabilities, a bit for each. Returns 0 if the
  * thread is in another user namespace than the mount. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/mount/base/caller.h"
 #include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
@@ -250,11 +251,24 @@ static enum rfs_err prepare_unlink(struct change *change)
 	return RFS_ERR_OK;
 }
 
+/* The kernel has checked the sticky bit for the file that its lookup found.
+ * Another host may have given the name to another user's file since. */
+static uint32_t sticky_uid_of(const struct change *change)
+{
+	const pid_t thread = change->fs->asker.thread;
+
+	return change->who.uid == 0 || thread == 0 ||
+			       caller_overrides_owners(thread)
+		       ? 0
+		       : change->who.uid;
+}
+
 static enum rfs_err remove_at_node(struct change *change, struct raftfs *fs)
 {
 	const struct command *command = &change->command;
 	const char *name = changes_string(command->name);
 
+	fs->sticky_uid = sticky_uid_of(change);
 	return command->op == COMMAND_RMDIR
 		       ? raftfs_rmdir(fs, change->who, command->ino, name)
 		       : raftfs_unlink(fs, change->who, command->ino, name);
@@ -351,6 +365,7 @@ static enum rfs_err rename_at_node(struct change *change, struct raftfs *fs)
 {
 	const struct command *command = &change->command;
 
+	fs->sticky_uid = sticky_uid_of(change);
 	return raftfs_rename(fs, change->who, command->ino,
 			     changes_string(command->name), command->target,
 			     changes_string(command->target_name),

@@ -59,18 +59,31 @@ enum rfs_err permissions_add(struct kv *kv, const struct command_user *user,
 				 PERMISSIONS_WRITE | PERMISSIONS_SEARCH);
 }
 
+static enum rfs_err check_sticky(const struct command_user *user,
+				 const struct inode *parent,
+				 const struct inode *victim)
+{
+	return (parent->mode & STICKY) && !owns(user, parent) &&
+			       !owns(user, victim)
+		       ? RFS_ERR_PERM
+		       : RFS_ERR_OK;
+}
+
+enum rfs_err permissions_sticky(const struct command *command,
+				const struct inode *parent,
+				const struct inode *victim)
+{
+	return check_sticky(&(struct command_user){.uid = command->sticky_uid},
+			    parent, victim);
+}
+
 enum rfs_err permissions_remove(struct kv *kv, const struct command_user *user,
 				const struct inode *parent,
 				const struct inode *victim)
 {
 	enum rfs_err err = permissions_add(kv, user, parent);
 
-	if (err)
-		return err;
-	return (parent->mode & STICKY) && !owns(user, parent) &&
-			       !owns(user, victim)
-		       ? RFS_ERR_PERM
-		       : RFS_ERR_OK;
+	return err ? err : check_sticky(user, parent, victim);
 }
 
 /* A character device 0:0 is a whiteout of overlayfs, which anybody may make. */

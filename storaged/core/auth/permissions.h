@@ -51,6 +51,10 @@ RFS_MUST_USE enum rfs_err permissions_remove(struct kv *kv,
 					     const struct command_user *user,
 					     const struct inode *parent,
 					     const struct inode *victim);
+/* Checks the removal or replacement of a name for command->sticky_uid. */
+RFS_MUST_USE enum rfs_err permissions_sticky(const struct command *command,
+					     const struct inode *parent,
+					     const struct inode *victim);
 /* Checks the creation of an inode: permissions_add() must pass, and only root
  * may create a device. Returns DENIED if the inode would belong to another
  * user, or to a group of which the user is no member. */

@@ -10,6 +10,7 @@
 #include "storaged/core/record/reservation.h"
 #include "storaged/core/session/guards.h"
 #include "storaged/core/session/leases.h"
+#include "storaged/core/session/locks.h"
 #include "storaged/core/session/session_record.h"
 
 /* Stored as the holder of a delegation whose session an administrator has ended
@@ -221,6 +222,20 @@ static bool is_indifferent(enum command_op op)
 	}
 }
 
+/* A remote mount trusts the attributes that it has leased, and those of a
+ * directory say whether it has locks (M16). */
+static enum rfs_err admit_lock(struct apply *a)
+{
+	const struct hold_run dir = {a->command->ino, a->command->ino};
+
+	if (locks_exist(a->kv, dir.first) || !locks_are_shown(a->kv, dir.first))
+		return RFS_ERR_OK;
+	if (leases_hold_up(a, &dir, 1))
+		return apply_wait(a, MACHINE_WAIT_LEASE);
+	leases_let_pass(a, &dir, 1);
+	return RFS_ERR_OK;
+}
+
 enum rfs_err delegations_admit(struct apply *a)
 {
 	const struct delegations_ask ask = delegations_ask_of(a->command);
@@ -229,6 +244,8 @@ enum rfs_err delegations_admit(struct apply *a)
 	size_t count = 0;
 	bool held = false;
 
+	if (a->command->shows_lock)
+		return admit_lock(a);
 	if (is_indifferent(a->command->op))
 		return RFS_ERR_OK;
 	concerned(a->kv, &ask, inos);

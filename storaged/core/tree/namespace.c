@@ -379,6 +379,8 @@ static enum rfs_err find_named(struct apply *a, struct inode *parent,
 	if (!place->ino)
 		return RFS_ERR_NOENT;
 	err = apply_load(a, place->ino, inode);
+	if (!err)
+		err = permissions_sticky(a->command, parent, inode);
 	return err ? err
 		   : permissions_remove(a->kv, &a->command->user, parent,
 					inode);

@@ -133,6 +133,12 @@ static enum rfs_err check_names(const struct apply *a, const struct rename *r)
 	enum rfs_err err =
 		permissions_remove(a->kv, user, r->from.parent, &r->from.inode);
 
+	if (!err)
+		err = permissions_sticky(a->command, r->from.parent,
+					 &r->from.inode);
+	if (!err && r->to.exists)
+		err = permissions_sticky(a->command, r->to.parent,
+					 &r->to.inode);
 	if (err)
 		return err;
 	return r->to.exists ? permissions_remove(a->kv, user, r->to.parent,

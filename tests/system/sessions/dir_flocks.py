@@ -103,6 +103,7 @@ def a_waiter_gets_the_lock_and_the_data_after_an_unlock(here, there):
 
 
 def a_lock_without_a_request_reaches_the_cluster(here, there):
+    assert can_lock(there) and os.listdir(there) == []
     assert opener(here)(lock, EX) == 0
     return soon(lambda: not can_lock(there))
 

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "common/locktable.h"
 #include "common/prng.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/leases.h"
@@ -547,6 +548,34 @@ static void a_lease_of_the_older_format_records_no_writer(void **state)
 	assert_true(can_lease(ann, file));
 }
 
+static enum rfs_err lock_shared(uint64_t session, uint64_t ino)
+{
+	struct lock lock = {.last = LOCKTABLE_END, .kind = LOCK_FILE};
+	uint8_t image[LOCKTABLE_LOCK_BYTES];
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	locktable_write(&w, &(struct locktable){.locks = &lock, .count = 1});
+	return AS(session, .op = COMMAND_LOCK, .ino = ino,
+		  .data = {image, sizeof(image)}, .linux_locks = true,
+		  .shows_lock = true);
+}
+
+static void the_first_lock_of_a_directory_recalls_it(void **state)
+{
+	(void)state;
+	take(ann, dir, file);
+	assert_int_equal(lock_shared(writer, file), RFS_ERR_OK);
+	assert_false(lease_of(ann).recalled);
+	assert_int_not_equal(lock_shared(writer, dir), RFS_ERR_OK);
+	assert_true(lease_of(ann).recalled);
+	give(ann, dir, dir);
+	assert_int_equal(lock_shared(writer, dir), RFS_ERR_OK);
+	take(ann, dir, dir);
+	assert_int_equal(lock_shared(bob, dir), RFS_ERR_OK);
+	assert_true(has(ann, dir) && !lease_of(ann).recalled);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -556,6 +585,7 @@ int main(void)
 		TEST(each_inode_of_a_rename_is_recalled),
 		TEST(readers_recall_nothing),
 		TEST(a_quota_recalls_its_directory),
+		TEST(the_first_lock_of_a_directory_recalls_it),
 		TEST(a_break_ends_only_leases_that_were_recalled_in_time),
 		TEST(a_late_break_spares_a_lease_that_has_answered),
 		TEST(a_lease_outlasts_its_session_until_it_is_broken),
