@@ -62,6 +62,7 @@ extern "C" {
 	X(HOLD_LOST, 50, EIO,                                                  \
 	  "the cluster has taken back what this client held")                  \
 	X(HELD, 51, EAGAIN, "held by another client, which is asked for it")   \
+	X(CHANGED, 52, EIO, "another client has changed the file")             \
 	X(FORGOTTEN, 90, ESTALE, "these changes are no longer recorded")       \
 	X(ROFS, 100, EROFS, "read-only file system")                           \
 	X(NOT_OWNER, 115, EIO, "this mount has lost its directory") \

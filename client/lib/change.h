@@ -105,6 +105,14 @@ struct change_write {
 	 * a node had reported enough free quota. The cluster must then not
 	 * refuse the write, even if it exceeds a quota (Q10). */
 	bool is_accepted;
+	/* The data comes from a mapping, and may overdraw a quota (Q14). */
+	bool is_mapped;
+	/* If not 0, the write fails with CHANGED if the file has changed after
+	 * this version, other than by this session's writes that name the same
+	 * version (Q12). */
+	uint64_t base_version;
+	/* The write has no data. It records that data of a mapping is lost. */
+	bool marks_loss;
 	/* True if no program waits for this write yet. If the write also has
 	 * the full size of RAFTFS_WINDOW_BYTES, the node may delay it, to
 	 * commit it together with later writes. change_await_stream() ends that

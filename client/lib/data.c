@@ -140,8 +140,12 @@ static void describe_write(struct raftfs_pending *pending,
 	request->is_synced = write->is_synced;
 	request->stream_width = write->width;
 	request->accepted = write->is_accepted;
+	request->mapped = write->is_mapped;
+	request->base_version = write->base_version;
 	if (write->append)
 		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
+	if (write->marks_loss)
+		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_LOST;
 	if (write->stamp_ns != 0) {
 		distributed_fs__file_attr__init(&pending->attr);
 		pending->attr.mtime_ns = write->stamp_ns;

@@ -22,10 +22,26 @@ void apply_store(struct apply *a, const struct inode *inode)
 	inode_save(a->kv, inode);
 }
 
+uint64_t apply_series(const struct apply *a)
+{
+	const struct command *command = a->command;
+
+	if (!op_has(command->op, OP_WRITES) ||
+	    !(command->flags & COMMAND_IF_ALONE))
+		return 0;
+	/* The factor spreads the sessions far apart. The top bit keeps the hash
+	 * apart from 0 and from inode numbers. */
+	return (command->session * UINT64_C(0x9e3779b97f4a7c15) +
+		command->base_version) |
+	       UINT64_C(1) << 63;
+}
+
 void apply_save(struct apply *a, struct inode *inode)
 {
 	if (op_has(a->command->op, OP_WRITES))
 		a->result->previous_version = inode->version;
+	if (inode_is(inode, INODE_TYPE_REGULAR))
+		inode->series = apply_series(a);
 	inode->ctime_ns = a->file_ns;
 	inode->version = a->index;
 	apply_store(a, inode);

@@ -103,6 +103,9 @@ RFS_MUST_USE enum rfs_err apply_load(struct apply *a, uint64_t ino,
  * report the change to caches. */
 void apply_save(struct apply *a, struct inode *inode);
 
+/* Returns the inode.series that the command gives a regular file. */
+uint64_t apply_series(const struct apply *a);
+
 /* Save the inode without a new ctime or version, and update the usage of its
  * quotas. */
 void apply_store(struct apply *a, const struct inode *inode);

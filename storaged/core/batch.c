@@ -46,6 +46,7 @@ bool batch_takes(const struct command *command)
 	return op_has(command->op, OP_BATCHED) &&
 	       command->slice_hashes.bytes == 0 &&
 	       !(command->flags & COMMAND_OVERDRAFT) &&
+	       command_version(command) != COMMAND_VERSION_MAPPED &&
 	       !(command->flags & COMMAND_PIN &&
 		 command->op == COMMAND_CREATE) &&
 	       !(command->flags & COMMAND_WHITEOUT &&

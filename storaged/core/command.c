@@ -72,6 +72,9 @@ uint8_t command_version(const struct command *command)
 		return COMMAND_VERSION_SHOWN_LOCKS;
 	if (command->sticky_uid != 0)
 		return COMMAND_VERSION_STICKY;
+	if (op_has(command->op, OP_WRITES) &&
+	    (command->flags & (COMMAND_IF_ALONE | COMMAND_LOST)))
+		return COMMAND_VERSION_MAPPED;
 	if (command->keeps_times)
 		return COMMAND_VERSION_TIMES;
 	if (command->slice_hashes.bytes > 0)
@@ -704,6 +707,10 @@ static enum rfs_err check_op(const struct command *command)
 		err = check_ranges(command);
 		return err ? err : check_write(command);
 	case COMMAND_WRITE:
+		return (command->flags & COMMAND_LOST) &&
+				       command_content_bytes(command) > 0
+			       ? RFS_ERR_INVALID
+			       : check_write(command);
 	case COMMAND_PUT:
 		return check_write(command);
 	default:
@@ -789,6 +796,12 @@ static void write_content(struct writer *w, const struct command *command)
 	}
 }
 
+static bool has_base(const struct command *command, uint32_t fields)
+{
+	return (fields & F_BASE) || (command->op == COMMAND_WRITE_RANGES &&
+				     (command->flags & COMMAND_IF_ALONE));
+}
+
 static void write_fields(struct writer *w, const struct command *command,
 			 uint32_t fields)
 {
@@ -822,7 +835,7 @@ static void write_fields(struct writer *w, const struct command *command,
 		writer_u64le(w, command->offset);
 	if (fields & F_LENGTH)
 		writer_u64le(w, command->length);
-	if (fields & F_BASE)
+	if (has_base(command, fields))
 		writer_u64le(w, command->base_version);
 	if (fields & F_DATA)
 		write_long(w, command->data);
@@ -975,7 +988,7 @@ static void read_fields(struct reader *r, struct command *command,
 		command->offset = reader_u64le(r);
 	if (fields & F_LENGTH)
 		command->length = reader_u64le(r);
-	if (fields & F_BASE)
+	if (has_base(command, fields))
 		command->base_version = reader_u64le(r);
 	if (fields & F_DATA)
 		command->data = read_view(r, reader_u32le(r));

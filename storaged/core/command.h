@@ -129,6 +129,8 @@
 #define COMMAND_VERSION_READERS 33u
 #define COMMAND_VERSION_SHOWN_LOCKS 33u /* command.shows_lock */
 #define COMMAND_VERSION_STICKY 33u /* command.sticky_uid */
+/* This format added the flags COMMAND_IF_ALONE and COMMAND_LOST. */
+#define COMMAND_VERSION_MAPPED 33u
 
 /* The most items in one THIN_WINDOW, and the bytes of each item. An item
  * removes one kept past state. It has three timestamps: of that state and of
@@ -242,8 +244,8 @@ enum command_op {
 	/* Ops on inodes. `ino` is the inode that the op acts on. */
 	COMMAND_SETATTR = 38, /* [ino set_mask mode uid gid size atime_ns
 			       * mtime_ns flags: KILLPRIV] */
-	/* [ino offset content base_version flags: APPEND KILLPRIV] -> value =
-	 * the offset at which the data was written */
+	/* [ino offset content base_version flags: APPEND KILLPRIV IF_ALONE
+	 * LOST] -> value = the offset at which the data was written */
 	COMMAND_WRITE = 39,
 	COMMAND_SETXATTR = 40,	  /* [ino name data flags: XCREATE XREPLACE] */
 	COMMAND_REMOVEXATTR = 41, /* [ino name] */
@@ -598,6 +600,12 @@ enum command_op {
 #define COMMAND_APPEND	  (1u << 0) /* WRITE: write at the file's end */
 #define COMMAND_WHITEOUT  (1u << 2) /* as RENAME_WHITEOUT */
 #define COMMAND_KILLPRIV  (1u << 1) /* WRITE, SETATTR of size: drop suid */
+/* WRITE, WRITE_RANGES: fail with CHANGED if the file has changed after
+ * base_version. Writes of the same session with this flag and the same
+ * base_version do not count, so a mount may have many in flight (Q12). */
+#define COMMAND_IF_ALONE (1u << 5)
+/* WRITE without content: give the file the trait INODE_HAS_LOSS (Q14). */
+#define COMMAND_LOST	  (1u << 6)
 #define COMMAND_XCREATE	  (1u << 0) /* as XATTR_CREATE */
 #define COMMAND_XREPLACE  (1u << 1) /* as XATTR_REPLACE */
 #define COMMAND_ACL_REMOVE    (1u << 2)
@@ -810,7 +818,7 @@ struct command {
 	uint64_t length;
 	/* The version of the inode from which the content was made, or 0 for no
 	 * check. If the inode has changed since, the command does nothing and
-	 * gets BUSY. */
+	 * gets BUSY. COMMAND_IF_ALONE changes this rule. */
 	uint64_t base_version;
 	struct bytes data;
 	uint8_t sha256[COMMAND_HASH_BYTES];

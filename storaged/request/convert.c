@@ -70,6 +70,8 @@ SAME(FORGET);
 SAME_TRAIT(ACL);
 SAME_TRAIT(DEFAULT_ACL);
 SAME_TRAIT(CAPS);
+_Static_assert((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_LOST == COMMAND_LOST,
+	       "one flag");
 
 #define PRIVILEGE   ((uint32_t)DISTRIBUTED_FS__XATTR_FLAG__XATTR_PRIVILEGE)
 #define AFTER_WRITE ((uint32_t)DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE)
@@ -101,6 +103,9 @@ uint32_t convert_overdraft_flags(const DistributedFs__FileRequest *request,
 			? command->flags & COMMAND_HOLD_LATE
 			: request->accepted && op_has(command->op, OP_WRITES);
 
+	/* No mount has checked the room for mapped data. */
+	if (request->mapped && op_has(command->op, OP_WRITES))
+		return COMMAND_OVERDRAFT;
 	if (!is_accepted)
 		return 0;
 	return is_trusted ? COMMAND_ACCEPTED : COMMAND_OVERDRAFT;
@@ -189,11 +194,20 @@ static enum rfs_err check_end(const DistributedFs__FileRequest *request)
 	return RFS_ERR_OK;
 }
 
+static void take_base(const DistributedFs__FileRequest *request,
+		      struct command *command)
+{
+	command->base_version = request->base_version;
+	if (command->base_version != 0)
+		command->flags |= COMMAND_IF_ALONE;
+}
+
 static enum rfs_err take_ranges(const DistributedFs__FileRequest *request,
 				struct command *command)
 {
 	command->offset = request->offset;
 	command->flags = request->flags;
+	take_base(request, command);
 	command->ranges = view(request->ranges);
 	take_attr(request, command);
 	if (request->ranges.len > 0 &&
@@ -361,6 +375,7 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_WRITE:
 		command->offset = request->offset;
 		command->flags = request->flags;
+		take_base(request, command);
 		return check_end(request);
 	case COMMAND_WRITE_RANGES:
 		return take_ranges(request, command);
@@ -457,7 +472,12 @@ void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr)
 	attr->gid = inode->gid;
 	attr->rdev = inode->rdev;
 	attr->size = inode->size_bytes;
-	attr->blocks = (inode->allocated_bytes + 511) / 512;
+	/* Programs skip what the blocks show to be holes. */
+	const uint64_t data_bytes = inode->traits & INODE_HAS_LOSS
+					    ? inode->size_bytes
+					    : inode->allocated_bytes;
+
+	attr->blocks = (data_bytes + 511) / 512;
 	attr->atime_ns = inode->atime_ns;
 	attr->mtime_ns = inode->mtime_ns;
 	attr->ctime_ns = inode->ctime_ns;

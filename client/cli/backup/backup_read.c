@@ -249,6 +249,8 @@ static enum rfs_err read_data(const struct backup_read *read,
 	if (asks)
 		err = view_extents(read->fs, piece->ino, all, &piece->extents,
 				   &piece->extent_count);
+	if (is_damage(err) && raftfs_reason()[0] != '\0')
+		piece->reason = must(strdup(raftfs_reason()));
 	if (err != RFS_ERR_OK || piece->is_kept)
 		return err;
 	if (is_compact)

@@ -968,6 +968,7 @@ void chunkmap_empty(struct apply *a, struct inode *inode)
 	if (inode->allocated_bytes && map_discard(a, inode->map))
 		inode->map = a->meta.next_ino++;
 	inode->allocated_bytes = 0;
+	inode->traits &= ~(uint64_t)INODE_HAS_LOSS;
 	inode->remap = (struct inode_remap){.to = 0};
 }
 

@@ -35,14 +35,17 @@
 #define INODE_GROUP_EXEC   0000010u
 #define INODE_PERM_MASK	   0007777u
 
-/* Traits are flags for further properties that affect permissions. They are
+/* Traits are flags for further properties, mostly of permissions. They are
  * stored in the upper half of the mode's field. */
 #define INODE_HAS_ACL	      (1u << 0)
 #define INODE_HAS_DEFAULT_ACL (1u << 1)
 #define INODE_HAS_CAPS	      (1u << 2) /* file capabilities */
 /* The file was made with O_TMPFILE. It never had a name, and may get one. */
 #define INODE_IS_UNNAMED (1u << 3)
-#define INODE_TRAITS_ALL 0xfu
+/* Data that a program wrote through a mapping was lost. Any hole may stand for
+ * that data, so reads of holes fail until the file is emptied (Q14). */
+#define INODE_HAS_LOSS	 (1u << 4)
+#define INODE_TRAITS_ALL 0x1fu
 
 /* A change of content whose extents are not all in place yet (shown.h). Offsets
  * [from, to) of the file show what the map has `shift` bytes further on. Other
@@ -79,8 +82,14 @@ struct inode {
 	int64_t mtime_ns;
 	int64_t ctime_ns;
 	uint64_t version; /* log index of the last visible change */
-	/* The parent of a directory. The root is its own parent. */
-	uint64_t parent;
+	union {
+		/* The parent of a directory. The root is its own parent. */
+		uint64_t parent;
+		/* For a regular file whose last change was a write with
+		 * COMMAND_IF_ALONE: a hash of that write's session and
+		 * base_version. Otherwise 0. */
+		uint64_t series;
+	};
 	/* The number of the map that has a regular file's extents
 	 * (chunkmap.h). */
 	uint64_t map;

@@ -197,6 +197,18 @@ static enum rfs_err put_scattered(struct apply *a, struct inode *inode,
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err check_base(const struct apply *a, const struct inode *inode)
+{
+	const struct command *command = a->command;
+
+	if (command->base_version == 0 ||
+	    command->base_version == inode->version)
+		return RFS_ERR_OK;
+	if (!(command->flags & COMMAND_IF_ALONE))
+		return RFS_ERR_BUSY;
+	return inode->series == apply_series(a) ? RFS_ERR_OK : RFS_ERR_CHANGED;
+}
+
 /* Load *inode and write the command's content. This neither sets the inode's
  * times nor saves it. */
 static enum rfs_err put_content(struct apply *a, struct inode *inode)
@@ -207,9 +219,9 @@ static enum rfs_err put_content(struct apply *a, struct inode *inode)
 
 	if (err)
 		return err;
-	if (command->base_version && command->base_version != inode->version)
-		return RFS_ERR_BUSY;
-	err = chunkmap_check(a);
+	err = check_base(a, inode);
+	if (!err)
+		err = chunkmap_check(a);
 	if (!err)
 		err = command->ranges.bytes ? put_scattered(a, inode, &end)
 					    : put_together(a, inode, &end);
@@ -279,7 +291,10 @@ enum rfs_err content_write(struct apply *a)
 
 	if (err)
 		return err;
-	if (command_content_bytes(a->command))
+	if (a->command->flags & COMMAND_LOST)
+		inode.traits |= INODE_HAS_LOSS;
+	if (command_content_bytes(a->command) ||
+	    (a->command->flags & COMMAND_LOST))
 		save_written(a, &inode);
 	apply_answer(a, &inode);
 	return RFS_ERR_OK;
@@ -450,6 +465,10 @@ static enum rfs_err share(struct apply *a, struct past *past, struct kv *kv,
 	shown_gather(kv, source, from, *bytes, &range);
 	if (past->stop_offset)
 		err = keep_known(past, source, &range);
+	/* The caller then reads and writes, and meets the error. */
+	if (!err && (source->traits & INODE_HAS_LOSS) &&
+	    range.data_bytes < range.length)
+		err = RFS_ERR_NOTSUP;
 	if (!err)
 		err = chunkmap_may_change(a, inode, to, to + range.length);
 	if (!err)

@@ -217,10 +217,23 @@ static void only_cached_writes_and_late_batches_overdraw(void **state)
 	assert_int_equal(overdraft_of(COMMAND_BATCH, 0, true, true), 0);
 }
 
+static void mapped_pages_overdraw_within_the_limit_also_for_root(void **state)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	const struct command write = {.op = COMMAND_WRITE};
+
+	(void)state;
+	request.mapped = true;
+	assert_int_equal(convert_overdraft_flags(&request, &write, true),
+			 COMMAND_ACCEPTED | COMMAND_METERED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_cached_writes_and_late_batches_overdraw),
+		cmocka_unit_test(
+			mapped_pages_overdraw_within_the_limit_also_for_root),
 		cmocka_unit_test(a_client_sets_no_flag_of_an_overdraft),
 		cmocka_unit_test(
 			every_operation_with_every_field_set_makes_a_sound_command),

@@ -237,12 +237,15 @@ static int end_play(void **state)
 	return end(state);
 }
 
-/* Only the newest format has this command. */
-static enum rfs_err end_pin(struct trio *trio)
+/* Only the newest format has this command. Once it is applied, it fails with
+ * ISDIR. */
+static enum rfs_err mark_root(struct trio *trio)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
-	request.op = DISTRIBUTED_FS__FILE_OP__OP_PIN_WINDOW;
+	request.op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
+	request.flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_LOST;
+	request.ino = INODE_ROOT;
 	return trio_ask(trio, 2, &request);
 }
 
@@ -272,7 +275,7 @@ static void an_absent_member_holds_the_next_version_back(void **state)
 		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
 	struct trio *trio = *state;
 
-	assert_int_equal(end_pin(trio), RFS_ERR_NOTSUP);
+	assert_int_equal(mark_root(trio), RFS_ERR_NOTSUP);
 	version_report(&trio->nodes[0].s.version, &status);
 	assert_int_equal(status.cluster_version, COMMAND_VERSION_OLDEST);
 	assert_string_equal(status.version_awaits, "n3 (not connected)");
@@ -288,7 +291,7 @@ static void a_node_that_lags_uses_the_clusters_version(void **state)
 	trio_stop(trio, 3);
 	trio->nodes[1].attached =
 		true; /* entries come with its next question */
-	assert_int_equal(end_pin(trio), RFS_ERR_OK);
+	assert_int_equal(mark_root(trio), RFS_ERR_ISDIR);
 }
 
 static void a_hold_without_guards_records_its_start(void **state)

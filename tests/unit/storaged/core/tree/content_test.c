@@ -112,6 +112,66 @@ static void writing_drops_privileges_when_asked(void **state)
 	assert_int_equal(fs->result.attr.mode, INODE_TYPE_REGULAR | 0755);
 }
 
+static enum rfs_err write_if_alone(struct testfs *fs, enum command_op op,
+				   uint64_t ino, uint64_t base_version)
+{
+	struct command write = {.op = op,
+				.ino = ino,
+				.flags = COMMAND_IF_ALONE,
+				.base_version = base_version,
+				.data = testfs_text("x")};
+
+	testfs_sha256("x", 1, write.sha256);
+	return testfs_apply(fs, &write);
+}
+
+static void only_its_own_series_may_precede_a_write(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t ino = make_file(fs, 0644), base = fs->index;
+	const uint64_t session = fs->session;
+	struct command open = {.op = COMMAND_OPEN_SESSION,
+			       .lease_ns = INT64_C(1) << 40};
+
+	assert_int_equal(write_if_alone(fs, COMMAND_WRITE, ino, base),
+			 RFS_ERR_OK);
+	assert_int_equal(write_if_alone(fs, COMMAND_WRITE_RANGES, ino, base),
+			 RFS_ERR_OK);
+	assert_int_equal(
+		write_if_alone(fs, COMMAND_WRITE_RANGES, ino, base - 1),
+		RFS_ERR_CHANGED);
+	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
+	fs->session = fs->result.value;
+	assert_int_equal(write_if_alone(fs, COMMAND_WRITE, ino, base),
+			 RFS_ERR_CHANGED);
+	assert_int_equal(testfs_write(fs, ino, 0, "y", 1), RFS_ERR_OK);
+	fs->session = session;
+	assert_int_equal(write_if_alone(fs, COMMAND_WRITE, ino, base),
+			 RFS_ERR_CHANGED);
+}
+
+static void a_loss_stays_until_the_file_is_emptied(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t ino = make_file(fs, 0644);
+	struct command mark = {
+		.op = COMMAND_WRITE, .ino = ino, .flags = COMMAND_LOST};
+	struct command copy = {.op = COMMAND_COPY,
+			       .ino = ino,
+			       .target = ino,
+			       .offset = 1000,
+			       .length = 10};
+
+	assert_int_equal(testfs_truncate(fs, ino, 100), RFS_ERR_OK);
+	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
+	assert_int_equal(fs->result.attr.version, fs->index);
+	assert_int_equal(testfs_apply(fs, &copy), RFS_ERR_NOTSUP);
+	assert_int_equal(testfs_truncate(fs, ino, 50), RFS_ERR_OK);
+	assert_int_equal(fs->result.attr.traits, INODE_HAS_LOSS);
+	assert_int_equal(testfs_truncate(fs, ino, 0), RFS_ERR_OK);
+	assert_int_equal(fs->result.attr.traits, 0);
+}
+
 static void set_gid_without_group_execute_stays(void **state)
 {
 	struct testfs *fs = *state;
@@ -304,6 +364,8 @@ int main(void)
 		TEST(an_empty_mask_changes_nothing),
 		TEST(a_new_owner_drops_set_uid_and_set_gid),
 		TEST(writing_drops_privileges_when_asked),
+		TEST(only_its_own_series_may_precede_a_write),
+		TEST(a_loss_stays_until_the_file_is_emptied),
 		TEST(set_gid_without_group_execute_stays),
 		TEST(truncating_to_the_same_size_still_stamps),
 		TEST(writing_nothing_changes_nothing),
