@@ -2,6 +2,7 @@
 #include "client/mount/mount.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/mount/base/saved_changes.h"
@@ -247,6 +248,18 @@ static void report_stops(void *ctx)
 	(void)worker_thread_wake(&mount->stop_reports.thread);
 }
 
+/* The bases of these pages have ended with an earlier process (Q11). */
+static void drop_inherited_pages(struct mount *mount)
+{
+	uint64_t *inos;
+	const size_t count = files_list(&mount->files, &inos);
+
+	for (size_t i = 0; i < count; i++)
+		if (files_may_fill_hole(&mount->files, inos[i]))
+			page_cache_discard(&mount->pages, inos[i]);
+	free(inos);
+}
+
 void mount_init(void *userdata, struct fuse_conn_info *conn)
 {
 	struct mount *mount = userdata;
@@ -277,6 +290,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 		conn->want &= ~(unsigned int)FUSE_CAP_POSIX_ACL;
 	cache_start(&mount->cache);
 	page_cache_start(&mount->pages);
+	drop_inherited_pages(mount);
 	mount->invalidate.polls = mount->remote;
 	mount->atime.has_changed = mount->deleg.is_enabled ? has_changed : NULL;
 	mount->atime.ctx = &mount->deleg;

@@ -79,6 +79,7 @@ struct mount {
 	/* For how many seconds the kernel may cache attributes; with 0 it asks
 	 * every time. */
 	double attr_timeout_s;
+	bool is_root;  /* the process runs as root */
 	bool sync_dio; /* do not use FUSE_CAP_ASYNC_DIO */
 	/* -o window: the default window has a path (ops/earlier.h). */
 	bool shows_window;

@@ -28,6 +28,7 @@ BY_TEST = {
     'storaged/request/convert_test': {
         'overdraft-trusts-all': (CONVERT, 'is_trusted ? COMMAND_ACCEPTED', 'true ? COMMAND_ACCEPTED'),
         'overdraft-not-late': (CONVERT, '? command->flags & COMMAND_HOLD_LATE', '? false'),
+        'overdraft-unmetered-pages': (CONVERT, 'request->mapped &&', 'false &&'),
         'overdraft-by-client': (CONVERT, 'command->flags & COMMAND_OVERDRAFT', 'false'),
     },
     'client/mount/file/write_queue_test': {
@@ -35,7 +36,7 @@ BY_TEST = {
         'overdraft-by-mapping': ('client/mount/file/files.c', 'write->is_mapped && verdict != HEADROOM_CACHE',
                                  'false'),
         'overdraft-joins-pages': ('client/mount/file/write_cache.c',
-                                  '(first.flags ^ head->flags) & SAVED_WRITE_NO_ROOM', 'false'),
+                                  '(SAVED_WRITE_NO_ROOM | SAVED_WRITE_MAPPED)', '0'),
     },
 }
 

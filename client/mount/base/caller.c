@@ -19,8 +19,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ARGUMENTS	4u
+#define ARGUMENTS	6u
 #define KNOWN_THREADS	4096u
+#define FEW_TRIES	4u
 #define YIELD_TRIES	50u
 #define SLEEP_TRIES	2000u
 #define SLEEP_PERIOD_US 1000u
@@ -58,12 +59,13 @@ static ssize_t read_proc(pid_t thread, const char *file, uint64_t offset,
 
 /* Returns the number of the call, or -1. The thread may have lost its processor
  * after it queued the request. Linux shows the call only once it sleeps. */
-static long read_call(pid_t thread, uint64_t arguments[ARGUMENTS])
+static long try_call(pid_t thread, unsigned int tries_max,
+		     uint64_t arguments[ARGUMENTS])
 {
 	char text[256], *next;
 
 	for (unsigned int tries = 0;; tries++) {
-		if (tries == SLEEP_TRIES ||
+		if (tries == tries_max ||
 		    read_proc(thread, "syscall", 0, text, sizeof(text)) <= 0)
 			return -1;
 		if (strcmp(text, "running\n") != 0)
@@ -81,6 +83,11 @@ static long read_call(pid_t thread, uint64_t arguments[ARGUMENTS])
 	for (size_t i = 0; i < ARGUMENTS; i++)
 		arguments[i] = strtoull(next, &next, 16);
 	return number;
+}
+
+static long read_call(pid_t thread, uint64_t arguments[ARGUMENTS])
+{
+	return try_call(thread, SLEEP_TRIES, arguments);
 }
 
 static bool path_ends_with(pid_t thread, uint64_t address, const char *name)
@@ -267,6 +274,16 @@ uint64_t caller_write_bytes(pid_t thread)
 	default:
 		return 0;
 	}
+}
+
+uint32_t caller_write_flags(pid_t thread, bool is_waiting)
+{
+	uint64_t arguments[ARGUMENTS] = {0};
+
+	return try_call(thread, is_waiting ? SLEEP_TRIES : FEW_TRIES,
+			arguments) == SYS_pwritev2
+		       ? (uint32_t)arguments[5]
+		       : 0;
 }
 
 static uint64_t signals_in(const char *status, const char *field)

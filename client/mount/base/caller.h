@@ -47,6 +47,11 @@ bool caller_opens(pid_t thread);
  * thread is in; 0 if unknown. Needs the permission to trace the thread. */
 uint64_t caller_write_bytes(pid_t thread);
 
+/* Returns the flags of the pwritev2(2) that the thread is in; 0 for any other
+ * call. If is_waiting is false, the request may be asynchronous, so the
+ * function does not wait until the thread sleeps. */
+uint32_t caller_write_flags(pid_t thread, bool is_waiting);
+
 /* Returns true if the thread has received a signal that ends its process. */
 bool caller_is_killed(pid_t thread);
 

@@ -132,6 +132,7 @@ static void note_access(struct inodes_pages *known,
 	else if (!compared || attr->size <= known->size)
 		known->has_new_access = false;
 	known->told_access = access;
+	known->has_set_gid = attr->mode & S_ISGID;
 }
 
 /* The kernel checks permissions with the last reply that it has taken, and a
@@ -659,14 +660,14 @@ void page_cache_discard(struct page_cache *pages, uint64_t ino)
 
 /* The job may need a page or a worker that is free only after the caller's
  * reply. So the wait has a limit. */
-static void await_job(struct page_cache *pages,
+static bool await_job(struct page_cache *pages,
 		      const struct page_cache_job *asked, int64_t wait_ns)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + wait_ns;
 	struct page_cache_job *job = malloc(sizeof(*job));
 
 	if (job == NULL)
-		return;
+		return false;
 	*job = *asked;
 	job->is_awaited = true;
 	submit(pages, job);
@@ -680,6 +681,7 @@ static void await_job(struct page_cache *pages,
 	pthread_mutex_unlock(&pages->lock);
 	if (is_done)
 		free(job);
+	return is_done;
 }
 
 void page_cache_await(struct page_cache *pages, struct page_cache_goal goal)
@@ -689,7 +691,30 @@ void page_cache_await(struct page_cache *pages, struct page_cache_goal goal)
 		  pages->wait_ns);
 }
 
+bool page_cache_write_back(struct page_cache *pages, uint64_t ino,
+			   struct page_cache_range range)
+{
+	return await_job(
+		pages,
+		&(struct page_cache_job){.goal.ino = ino, .range = range},
+		pages->wait_ns);
+}
+
 /* --- writing --- */
+
+/* An earlier process of the mount has not saved the mode. */
+struct page_cache_belief page_cache_belief(struct page_cache *pages,
+					   uint64_t ino)
+{
+	struct inodes_pages known;
+
+	(void)get_known(pages, ino, &known);
+	return (struct page_cache_belief){
+		.size = known.is_inherited ? MAX(known.size, known.earlier_size)
+					   : known.size,
+		.has_set_gid = known.has_set_gid || known.is_inherited,
+	};
+}
 
 static void await_drop(struct page_cache *pages, uint64_t ino,
 		       struct page_cache_range range, int64_t wait_ns)

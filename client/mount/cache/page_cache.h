@@ -236,6 +236,19 @@ void page_cache_discard(struct page_cache *pages, uint64_t ino);
 
 void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
 
+/* Makes the kernel write and drop its pages in the range. Returns false if that
+ * takes longer than PAGE_CACHE_WAIT_NS. */
+RFS_MUST_USE bool page_cache_write_back(struct page_cache *pages, uint64_t ino,
+					struct page_cache_range range);
+
+/* What the kernel believes of a file; all zero if it lacks the inode. */
+struct page_cache_belief {
+	uint64_t size;
+	bool has_set_gid;
+};
+struct page_cache_belief page_cache_belief(struct page_cache *pages,
+					   uint64_t ino);
+
 /* Call at the GETXATTR that the kernel sends at the start of a buffered
  * write(2), before it touches any page (record.h). If an append is expected and
  * the kernel has cached the file's last page, this function drops the file's

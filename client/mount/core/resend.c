@@ -18,7 +18,8 @@ static bool is_passing(enum rfs_err err)
 static bool concerns_file(enum rfs_err err)
 {
 	return err == RFS_ERR_IO || err == RFS_ERR_HOLD_LOST ||
-	       err == RFS_ERR_NOENT || err == RFS_ERR_STALE;
+	       err == RFS_ERR_NOENT || err == RFS_ERR_STALE ||
+	       err == RFS_ERR_CHANGED;
 }
 
 enum resend_verdict resend_judge(struct resend_attempt attempt)
@@ -27,6 +28,8 @@ enum resend_verdict resend_judge(struct resend_attempt attempt)
 		return RESEND_DONE;
 	if (attempt.err == RFS_ERR_UNKNOWN && attempt.is_append)
 		return RESEND_LOST;
+	if (attempt.err == RFS_ERR_CHANGED && attempt.may_merge)
+		return RESEND_AGAIN;
 	if (is_passing(attempt.err))
 		return RESEND_AGAIN;
 	if (attempt.is_divisible && !concerns_file(attempt.err))

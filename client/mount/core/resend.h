@@ -11,6 +11,9 @@
 /* One attempt to commit a command of the write cache. */
 struct resend_attempt {
 	enum rfs_err err;
+	/* The command has mapped pages that can be merged with the changes of
+	 * other clients (Q12). */
+	bool may_merge;
 	bool is_append;
 	bool is_divisible; /* simpler commands can carry the same data */
 };

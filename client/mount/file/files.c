@@ -98,6 +98,17 @@ void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err)
 	file->writers.busy--;
 }
 
+void files_mark_loss(struct handle *handle, struct raftfs *fs)
+{
+	struct file *file = handle->file;
+	const struct change_write mark = {.ino = file->ino, .marks_loss = true};
+	const uint64_t loss_count = file->cache.loss_count;
+
+	if (file->marked_loss_count != loss_count &&
+	    change_write_run(fs, &mark) == RFS_ERR_OK)
+		file->marked_loss_count = loss_count;
+}
+
 /* --- the table --- */
 
 static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino,
@@ -118,6 +129,8 @@ static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino,
 	write_cache_init(&file->cache, fs, ino, saved);
 	file->cache.lost = on_lost;
 	file->cache.lost_ctx = file;
+	file->cache.queue.exclude = files->exclude;
+	file->cache.queue.exclude_ctx = files->exclude_ctx;
 	file->files = files;
 	pthread_mutex_init(&file->writers.lock, NULL);
 	file->writers.count = 1; /* LOSSES_ANYBODY, for data from a crash */
@@ -207,6 +220,8 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 				files_have_left_writes(files)
 					? RFS_ERR_TIMEDOUT
 					: write_cache_drain(&file->cache, fs));
+	if (handle->readable && handle->writable)
+		page_bases_close(&file->cache.bases);
 	pthread_mutex_lock(&files->lock);
 	CHECK(file->opens > 0);
 	file->opens--;
@@ -267,6 +282,35 @@ bool files_has_reader(struct files *files, uint64_t ino)
 
 	pthread_mutex_unlock(&files->lock);
 	return found;
+}
+
+void files_visit_bases(struct files *files, uint64_t ino,
+		       void (*visit)(void *ctx, struct page_bases *bases),
+		       void *ctx)
+{
+	if (files->count == 0)
+		return;
+	pthread_mutex_lock(&files->lock);
+	struct file *file = table_find(&files->by_ino, ino);
+
+	if (file != NULL)
+		visit(ctx, &file->cache.bases);
+	pthread_mutex_unlock(&files->lock);
+}
+
+static void find_cached(void *ctx, struct page_bases *bases)
+{
+	bool *has = ctx;
+
+	*has = page_bases_cached(bases).end != 0;
+}
+
+bool files_may_fill_hole(struct files *files, uint64_t ino)
+{
+	bool may = false;
+
+	files_visit_bases(files, ino, find_cached, &may);
+	return may;
 }
 
 static struct file *use(struct files *files, uint64_t ino)

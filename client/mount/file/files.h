@@ -54,6 +54,8 @@ struct file {
 	/* When the cluster was asked to keep the file even without a name (a
 	 * "pin"), by caller_now_sec(); 0 if the file has no pin. */
 	_Atomic uint32_t pinned_sec;
+	/* cache.loss_count when files_mark_loss() last succeeded. */
+	_Atomic uint64_t marked_loss_count;
 	struct table_link in_table;
 	struct flush_item flush;
 	struct write_cache cache;
@@ -85,6 +87,9 @@ struct handle {
 	/* Opened for writing. Only then does close(2) report failed writes. */
 	bool writable;
 	bool readable; /* counted in file.readers */
+	/* The description has found the file's content, and has not written at
+	 * its end yet (ops/append_flag.h). */
+	_Atomic bool is_unasked;
 };
 
 struct files {
@@ -117,6 +122,9 @@ struct files {
 	 * writes of that inode. NULL in tests, which have no kernel. */
 	void (*forget_pages)(void *ctx, uint64_t ino);
 	void *forget_ctx;
+	/* For write_queue.exclude of each file. */
+	void (*exclude)(void *ctx, struct raftfs *fs, uint64_t ino);
+	void *exclude_ctx;
 };
 
 void files_init(struct files *files, struct inodes *inodes);
@@ -167,6 +175,19 @@ RFS_MUST_USE enum rfs_err files_write(struct files *files, struct raftfs *fs,
 /* Records that data is lost: the mount could not accept pages that this process
  * has changed in a mapping. */
 void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err);
+
+/* Records in the cluster that mapped data of the file is lost (Q14). Call it if
+ * an earlier lack of space makes the mount refuse such data. */
+void files_mark_loss(struct handle *handle, struct raftfs *fs);
+
+/* Calls visit() with the bases of the pages of `ino`, if the file is open.
+ * visit() runs under files.lock. */
+void files_visit_bases(struct files *files, uint64_t ino,
+		       void (*visit)(void *ctx, struct page_bases *bases),
+		       void *ctx);
+
+/* Returns true if a mapping may have put data into a hole of the file. */
+bool files_may_fill_hole(struct files *files, uint64_t ino);
 
 /* If `ino` is open, waits until all data written to it so far is committed or
  * lost. Returns TIMEDOUT, or the cause of a loss during the call. */

@@ -92,6 +92,8 @@ static int64_t heard(void *ctx, const struct recall_notice *notice)
 	return LOOK_NS;
 }
 
+static void exclude(void *ctx, struct raftfs *fs, uint64_t ino);
+
 void overlay_init(struct overlay *overlay, struct raftfs *fs,
 		  struct files *files, struct recall_listener *listener)
 {
@@ -99,6 +101,8 @@ void overlay_init(struct overlay *overlay, struct raftfs *fs,
 		.fs = fs, .files = files, .listener = listener};
 	pthread_mutex_init(&overlay->lock, NULL);
 	worker_thread_init(&overlay->returner, return_due, overlay);
+	files->exclude = exclude;
+	files->exclude_ctx = overlay;
 	listener->holders[RECALL_FILES] =
 		(struct recall_holder){listens, heard, overlay};
 }
@@ -117,7 +121,8 @@ void overlay_stop(struct overlay *overlay)
 
 /* Data that was sent before the delegation gets the time of its entry, so no
  * program may see its stamp. */
-static void take(struct overlay *overlay, struct raftfs *fs, uint64_t ino)
+static void take(struct overlay *overlay, struct raftfs *fs, uint64_t ino,
+		 bool is_for_reader)
 {
 	const int64_t began_ns = clock_boot_ns();
 	struct call call;
@@ -128,7 +133,7 @@ static void take(struct overlay *overlay, struct raftfs *fs, uint64_t ino)
 	call.request.ino = ino;
 	const enum rfs_err err = session_run(fs, &call);
 
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK && is_for_reader)
 		files_send_stamps(overlay->files, fs, ino);
 	pthread_mutex_lock(&overlay->lock);
 	file_deleg_taken(&overlay->deleg, ino, began_ns, err, call.reply);
@@ -136,6 +141,20 @@ static void take(struct overlay *overlay, struct raftfs *fs, uint64_t ino)
 	call_fini(&call);
 	if (listens(overlay))
 		wake_returner(overlay);
+}
+
+/* The caller is sending the file's data, and so cannot wait for it. */
+static void exclude(void *ctx, struct raftfs *fs, uint64_t ino)
+{
+	struct overlay *overlay = ctx;
+
+	pthread_mutex_lock(&overlay->lock);
+	const enum file_deleg_step step =
+		file_deleg_look(&overlay->deleg, ino, clock_boot_ns());
+
+	pthread_mutex_unlock(&overlay->lock);
+	if (step == FILE_DELEG_TAKE)
+		take(overlay, fs, ino, false);
 }
 
 static void confirm(struct overlay *overlay, struct raftfs *fs, uint64_t ino)
@@ -185,7 +204,7 @@ bool overlay_begin(struct overlay *overlay, struct raftfs *fs, uint64_t ino,
 
 	pthread_mutex_unlock(&overlay->lock);
 	if (step == FILE_DELEG_TAKE)
-		take(overlay, fs, ino);
+		take(overlay, fs, ino, true);
 	else if (step == FILE_DELEG_CONFIRM)
 		confirm(overlay, fs, ino);
 	return step != FILE_DELEG_COMMIT &&

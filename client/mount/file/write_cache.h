@@ -47,6 +47,8 @@ struct write_cache {
 		     bool is_refusal);
 	void *lost_ctx;
 
+	struct page_bases bases;
+
 	/* queue.lock also protects the fields below */
 	struct write_queue queue;
 
@@ -85,11 +87,13 @@ struct write_cache_write {
 	uint64_t offset; /* for an append: the offset that the kernel expects */
 	bool append;
 	enum record_kind kind;
+	/* The most that the cluster appends in one piece; 0 for no limit. */
+	uint64_t append_bytes_max;
 	/* The data comes from pages of mmap(2), so no program would see an
 	 * error of this write. */
 	bool is_mapped;
 	/* True if this data from mmap(2) may exceed the free space or a quota,
-	 * so that the cluster may refuse it. */
+	 * so that it must not use the disks' reserve. */
 	bool lacks_room;
 
 	/* If true, the write is not cached, and returns only with the cluster's
@@ -133,7 +137,7 @@ bool write_cache_resume(struct write_cache *cache);
 /* Puts a write into the cache. The caller must have checked with
  * saved_changes_have_room() that there is memory for it. After an error the
  * write is not accepted. Returns FBIG if the write ends beyond the largest file
- * size. */
+ * size, or if it would make its append longer than append_bytes_max. */
 RFS_MUST_USE enum rfs_err
 write_cache_write(struct write_cache *cache, struct raftfs *fs,
 		  const struct write_cache_write *write);

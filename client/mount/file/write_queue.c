@@ -8,6 +8,7 @@
 #include "client/mount/base/condwait.h"
 #include "client/mount/base/hard.h"
 #include "client/mount/core/resend.h"
+#include "client/mount/file/write_merge.h"
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/log.h"
@@ -21,6 +22,9 @@
  * count. One file's own attempts may be further apart, because all take turns.
  */
 #define HELD_UP_NS (10 * NS_PER_SEC)
+
+/* Another host that writes without a pause would win each race. */
+#define REFUSALS_BEFORE_EXCLUSION 2u
 
 #define TO(state) (1u << WRITE_BATCH_##state)
 
@@ -105,23 +109,41 @@ static bool falls_back(const struct change_write *write, enum rfs_err err)
 	return true;
 }
 
+/* The program may never look at a result, so readers must learn of the loss. */
+static bool must_mark(const struct change_write *write, enum rfs_err err)
+{
+	return write->is_mapped && !write->marks_loss &&
+	       (err == RFS_ERR_DQUOT || err == RFS_ERR_NOSPC);
+}
+
 static void end_attempt(struct write_queue *queue, struct write_batch *batch,
 			enum rfs_err err)
 {
 	const enum resend_verdict verdict =
 		resend_judge((struct resend_attempt){
 			.err = err,
+			.may_merge = !batch->has_conflict,
 			.is_append = batch->write.append,
 			.is_divisible = falls_back(&batch->write, err) ||
 					write_batch_is_divisible(batch),
 		});
 
 	set_state(queue, batch, WRITE_BATCH_WAITING);
+	if (verdict == RESEND_LOST && must_mark(&batch->write, err)) {
+		write_batch_reset(batch->changes);
+		write_batch_mark_loss(batch, err);
+		return;
+	}
 	if (verdict == RESEND_DONE || verdict == RESEND_LOST) {
-		end_batch(queue, batch, err);
+		end_batch(queue, batch,
+			  batch->write.marks_loss ? batch->loss_err : err);
 		return;
 	}
 	write_batch_reset(batch->changes);
+	if (err == RFS_ERR_CHANGED) {
+		batch->refusal_count++;
+		return;
+	}
 	if (verdict == RESEND_DIVIDED) {
 		divide(queue, batch);
 		return;
@@ -186,9 +208,24 @@ static struct write_batch *next_to_send(const struct write_queue *queue)
 	return next;
 }
 
+/* Without the lock. */
+static enum rfs_err prepare_mapped(const struct write_queue *queue,
+				   struct raftfs *fs, struct write_batch *batch,
+				   struct page_bases_span ahead)
+{
+	if (!batch->write.is_mapped || batch->write.marks_loss)
+		return RFS_ERR_OK;
+	if (batch->refusal_count >= REFUSALS_BEFORE_EXCLUSION &&
+	    queue->exclude != NULL)
+		queue->exclude(queue->exclude_ctx, fs, batch->write.ino);
+	return write_merge_prepare(batch, queue->bases, fs, ahead);
+}
+
 /* Without the lock. The opening of a session sets fences (Q9), so the fence is
  * read after it, and the command goes in no other session. */
-static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
+static enum rfs_err hand_over(const struct write_queue *queue,
+			      struct raftfs *fs, struct write_batch *batch,
+			      struct page_bases_span ahead)
 {
 	uint64_t session;
 	enum rfs_err err = session_open(fs, &session);
@@ -200,6 +237,8 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 		return RFS_ERR_IO;
 	}
 	if (err == RFS_ERR_OK)
+		err = prepare_mapped(queue, fs, batch, ahead);
+	if (err == RFS_ERR_OK)
 		err = write_batch_begin(batch, fs, session);
 	return err == RFS_ERR_UNKNOWN ? RFS_ERR_TIMEDOUT : err;
 }
@@ -207,8 +246,12 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 		       struct write_batch *batch)
 {
-	const bool has_stamp = queue->sends_stamps && batch->write.set.set == 0;
-
+	const bool has_stamp = queue->sends_stamps &&
+			       batch->write.set.set == 0 &&
+			       !batch->write.marks_loss;
+	const struct page_bases_span ahead =
+		batch != queue->batches ? batch->prev->alone
+					: (struct page_bases_span){0, 0};
 	struct holder_wait wait = {.is_known = write_queue_is_held_up(queue)};
 	struct raftfs yielding = *fs;
 
@@ -225,7 +268,7 @@ static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 	batch->write.width = WRITE_QUEUE_WIDTH;
 	batch->write.stamp_ns = has_stamp ? batch->stamp_ns : 0;
 	pthread_mutex_unlock(&queue->lock);
-	const enum rfs_err err = hand_over(&yielding, batch);
+	const enum rfs_err err = hand_over(queue, &yielding, batch, ahead);
 
 	pthread_mutex_lock(&queue->lock);
 	batch->may_be_held = batch->write.streams;

@@ -38,6 +38,11 @@ typedef void write_queue_ended(void *ctx, struct write_batch *batch,
 struct write_queue {
 	write_queue_ended *ended;
 	void *ctx;
+	struct page_bases *bases;
+	/* Tries to get the file's delegation, so that other clients stop
+	 * changing the file. Called without the lock. May be NULL. */
+	void (*exclude)(void *ctx, struct raftfs *fs, uint64_t ino);
+	void *exclude_ctx;
 	/* If true, each command sets the file's times to when the program wrote
 	 * the data, and not to when it is committed. Programs may have seen
 	 * those times already. */

@@ -10,7 +10,9 @@
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/holder_waits.h"
+#include "client/mount/ops/mappings.h"
 #include "client/mount/ops/reply.h"
+#include "client/mount/ops/set_gid.h"
 #include "common/units.h"
 
 #define BLOCK_BYTES 4096u
@@ -136,6 +138,18 @@ static uint32_t set_mask(int set)
 	return mask;
 }
 
+static enum rfs_err prepare_setattr(struct change *change)
+{
+	const uint32_t mask = change->command.set_mask;
+
+	if (!(mask & (RAFTFS_SET_SIZE | RAFTFS_SET_UID | RAFTFS_SET_GID)))
+		return RFS_ERR_OK;
+	/* Only the kernel combines these, to remove the set-uid bit. */
+	if ((mask & RAFTFS_SET_MODE) && set_gid_must_go(change))
+		change->command.mode &= ~(uint32_t)S_ISGID;
+	return set_gid_drop(change);
+}
+
 /* Data written before this call must not arrive after it. */
 static enum rfs_err setattr_at_node(struct change *change, struct raftfs *fs)
 {
@@ -167,6 +181,7 @@ static enum rfs_err finish_setattr(struct change *change, enum rfs_err err)
 	}
 	if (err == RFS_ERR_OK) {
 		cache_changed(&change->mount->cache, &change->answer);
+		mappings_changed(change, change->command.ino);
 		change->attr_timeout_s = change->mount->attr_timeout_s;
 	}
 	if (err == RFS_ERR_OK && (change->command.set_mask & RAFTFS_SET_SIZE) &&
@@ -179,6 +194,7 @@ static const struct change_kind setattr_kind = {
 	.name = "setattr",
 	.route = CHANGE_ATTRIBUTES,
 	.reply = CHANGE_REPLY_ATTR,
+	.prepare = prepare_setattr,
 	.at_node = setattr_at_node,
 	.finish = finish_setattr,
 };

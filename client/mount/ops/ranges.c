@@ -4,6 +4,8 @@
 #include <unistd.h>
 
 #include "client/mount/ops/changes.h"
+#include "client/mount/ops/mappings.h"
+#include "client/mount/ops/set_gid.h"
 #include "client/mount/base/opens.h"
 
 /* Each costs a request; after so many, a commit is cheaper. */
@@ -61,17 +63,19 @@ static enum rfs_err next_data(struct mount *mount, struct raftfs *fs,
 }
 
 /* Find the next data, or the next hole, from offset on. The end of the file
- * counts as a hole. */
+ * counts as a hole. *size gets the file's size. */
 static enum rfs_err seek(struct mount *mount, struct raftfs *fs, uint64_t ino,
-			 uint64_t offset, bool data, uint64_t *found)
+			 uint64_t offset, bool data, uint64_t *found,
+			 uint64_t *size)
 {
 	struct raftfs_stretch next;
-	struct raftfs_attr attr;
+	struct raftfs_attr attr = {.size = 0};
 	enum rfs_err err = RFS_ERR_OK;
 
 	/* A hole of less than a block is not worth a commit. */
 	if (deleg_getattr(&mount->deleg, ino, &attr) &&
 	    attr.blocks * 512 >= attr.size) {
+		*size = attr.size;
 		*found = data ? offset : attr.size;
 		return offset < attr.size ? RFS_ERR_OK : RFS_ERR_NODATA;
 	}
@@ -80,6 +84,7 @@ static enum rfs_err seek(struct mount *mount, struct raftfs *fs, uint64_t ino,
 		if (err == RFS_ERR_OK)
 			err = cache_getattr(&mount->cache, fs, ino, &attr);
 	}
+	*size = attr.size;
 	if (err == RFS_ERR_OK && offset >= attr.size)
 		return RFS_ERR_NODATA;
 	if (err == RFS_ERR_OK)
@@ -96,6 +101,28 @@ static enum rfs_err seek(struct mount *mount, struct raftfs *fs, uint64_t ino,
 	return RFS_ERR_OK;
 }
 
+/* Q13: a hole is reported only after the kernel has written its dirty pages. If
+ * that takes too long, the rest of the file counts as data. */
+static enum rfs_err seek_mapped(struct mount *mount, struct raftfs *fs,
+				struct file *file, uint64_t offset, bool data,
+				uint64_t *found)
+{
+	const bool may_be_dirty =
+		page_bases_cached(&file->cache.bases).end != 0;
+	uint64_t size;
+	const enum rfs_err err =
+		seek(mount, fs, file->ino, offset, data, found, &size);
+
+	if (!may_be_dirty || offset >= size ||
+	    (err != RFS_ERR_OK && err != RFS_ERR_NODATA) ||
+	    (err == RFS_ERR_OK && *found == (data ? offset : size)))
+		return err;
+	if (mappings_write_back(mount, file))
+		return seek(mount, fs, file->ino, offset, data, found, &size);
+	*found = data ? offset : size;
+	return RFS_ERR_OK;
+}
+
 void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 		 struct fuse_file_info *fi)
 {
@@ -107,8 +134,10 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 		fuse_reply_err(req, offset < 0 ? ENXIO : EINVAL);
 		return;
 	}
-	enum rfs_err err = seek(mount, &fs, ino, (uint64_t)offset,
-				whence == SEEK_DATA, &found);
+	const struct handle *handle = opens_object(fi->fh);
+	enum rfs_err err =
+		seek_mapped(mount, &fs, handle->file, (uint64_t)offset,
+			    whence == SEEK_DATA, &found);
 	const enum rfs_err stop = mount_check_read(req, &fs, ino, fi);
 
 	if (stop != RFS_ERR_OK)
@@ -137,7 +166,7 @@ static enum rfs_err prepare_copy(struct change *change)
 					     &source) == RFS_ERR_OK &&
 			       source.size <= (uint64_t)OUTBOX_WRITE_BYTES_MAX
 		       ? RFS_ERR_NOTSUP
-		       : RFS_ERR_OK;
+		       : set_gid_drop(change);
 }
 
 /* ctx is the struct raftfs_copy. */
@@ -164,8 +193,10 @@ static enum rfs_err copy_at_node(struct change *change, struct raftfs *fs)
 
 static enum rfs_err finish_copy(struct change *change, enum rfs_err err)
 {
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK) {
 		cache_changed(&change->mount->cache, &change->answer);
+		mappings_changed(change, change->command.ino);
+	}
 	/* The caller has the source open, but could not open it now. Then the
 	 * kernel reads and writes instead. */
 	return err == RFS_ERR_ACCESS ? RFS_ERR_NOTSUP : orphans_look_again(err);

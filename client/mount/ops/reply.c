@@ -36,6 +36,10 @@ static enum page_cache_state tell(struct mount *mount, struct raftfs *fs,
 		state = PAGE_CACHE_RESIZED;
 	}
 	atime_show(&mount->atime, &shown);
+	/* tar takes a file without blocks for one hole, and does not seek. */
+	if (S_ISREG(attr->mode) && attr->blocks == 0 && attr->size > 0 &&
+	    files_may_fill_hole(&mount->files, attr->ino))
+		shown.blocks = 1;
 	raftfs_attr_stat(&shown, st);
 	if (earlier_disarm(mount, attr->ino, st))
 		*timeout_s = 0;

@@ -16,6 +16,7 @@
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/earlier.h"
+#include "client/mount/ops/set_gid.h"
 #include "client/mount/base/mountstate.h"
 #include "common/os/mounts.h"
 
@@ -43,19 +44,6 @@ static bool is_unsupported(const char *name)
 	return true;
 }
 
-static bool is_in_group(fuse_req_t req, gid_t gid)
-{
-	const struct asker *caller = &mount_request(req)->caller;
-	gid_t *groups;
-	const int count = asker_groups(caller, &groups);
-	bool found = caller->gid == gid;
-
-	for (int i = 0; i < count; i++)
-		found = found || groups[i] == gid;
-	free(groups);
-	return found;
-}
-
 /* Like chmod(2), a new ACL takes the set-gid bit if the caller is not of the
  * file's group. The kernel knows, but libfuse does not pass that on. */
 static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
@@ -65,7 +53,7 @@ static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
 
 	return mount_who(req).uid != 0 && strcmp(name, ACL) == 0 &&
 	       mount_getattr(mount_of(req), &fs, ino, &attr) == RFS_ERR_OK &&
-	       (attr.mode & S_ISGID) && !is_in_group(req, attr.gid);
+	       (attr.mode & S_ISGID) && !set_gid_is_in_group(req, attr.gid);
 }
 
 _Static_assert(COMMAND_ACL_DROP_SGID ==

@@ -76,8 +76,7 @@ def map_pages(path: str) -> None:
     os.ftruncate(fd, len(LARGE))
     pages = mmap.mmap(fd, len(LARGE))
     pages[:] = LARGE
-    with refused():
-        pages.flush()
+    pages.flush()
 
 
 def refuse(path: str) -> None:

@@ -58,13 +58,9 @@ for name in "${NAMES[@]}"; do
 	program refuse "$W/$name/lowered/$name/sparse"
 	ok "$name: nobody reads the bytes of a refused write" $?
 done
-# If the kernel writes pages back before msync, the next page fault reports the refusal.
-refuses_mapping() { # mount name
-	program map "$W/$1/lowered/$2" || [ "$(kill -l $?)" = BUS ] || return 1
-	rfs 1 cat "/lowered/$2" | cmp - <(head -c 700000 /dev/zero)
-}
-refuses_mapping local mapped
-ok "a mapping does not get around the quota" $?
-refuses_mapping local-fast mapped-fast && ls "$W/local-fast/new" >/dev/null
-ok "refused pages stop their file, and not a fast mount" $?
+for name in "${NAMES[@]}"; do
+	program map "$W/$name/lowered/$name/mapped" &&
+		cmp "$W/other/lowered/$name/"{mapped,large}
+	ok "$name: mapped pages may overdraw the quota too" $?
+done
 for name in "${NAMES[@]}"; do umount "$W/$name"; done

@@ -32,14 +32,19 @@ goes_on() { [ "$(<"$1/d/letter")" = text ] && rm -rf "$1/d/f" && [ ! -e "$other/
 install -m 666 /dev/null "$other/d/f" && program refused "$far/d/f" chmod 600 "$other/d/f" && [ "$(<"$other/d/f")" = kept ] && goes_on "$far"
 ok "a permission that has gone fails one file" $?
 
-rfs 1 quota set /d bytes=8MiB && mapping_fails EDQUOT && goes_on "$m" && rfs 1 quota set /d bytes=1GiB
-ok "so does a mapping beyond a quota" $?
-
 read -r blocks block_bytes < <(stat -f -c '%a %S' "$other")
 fallocate -l $((blocks * block_bytes - (40 << 20))) "$W/n1/data/ballast"
 has_recovered() { dd if=/dev/urandom of="$m/d/probe" bs=1M count=4 conv=fsync status=none && rm "$m/d/probe"; }
-mapping_fails ENOSPC && goes_on "$m"
-ok "a mapping fills the cluster, gets ENOSPC, and can be removed" $?
+mapping_fails ENOSPC
+ok "a mapping fills the cluster, and gets ENOSPC" $?
+fails_as 1 'Input/output error' cat "$other/d/f" >/dev/null && fails_as 1 'Input/output error' cat "$far/d/f" >/dev/null &&
+	fails_as 1 'through a mapping' rfs 1 cat /d/f >/dev/null && ! cp "$other/d/f" "$other/d/copy" 2>/dev/null &&
+	fails_as '[12]' 'tar: f: ' tar -S -cf /dev/zero -C "$other/d" f
+ok "no reader gets zeros for the lost pages" $?
+fails_as 1 'd/f.*through a mapping' rfs 1 backup "$W/backup.tar" >/dev/null && tar -tf "$W/backup.tar" | grep -q d/letter
+ok "a backup names the file, and saves the others" $?
+rm -f "$other/d/copy" && : >"$other/d/f" && truncate -s 1M "$other/d/f" && cmp -n 1M "$other/d/f" /dev/zero && goes_on "$m"
+ok "the file can be emptied and removed" $?
 wait_until 30 has_recovered 2>/dev/null &&
 	fails_as 1 'No space left' dd if=/dev/urandom of="$m/d/f" bs=1M count=600 && goes_on "$m"
 ok "the same holds for a stream" $?

@@ -91,7 +91,8 @@ wait_until 20 stands_still "$pid" && cut 2 1 && kill -KILL "$pid" &&
 	printf other | dd of="$node/e/shared" conv=notrunc status=none && heal && wait_until 60 is_new_saved "$first"
 ok "a second stop saves into another directory, also after a crash" $?
 kill $holder && wait $holder
-cmp "$W/large" "$saved/files/e/large" && grep -q dirty "$saved/partial/e/mapped"
+# The next process fetches the dirty page. If that comes before the stop, the file can be completed.
+cmp "$W/large" "$saved/files/e/large" && grep -q dirty "$saved"/{files,partial}/e/mapped 2>/dev/null
 ok "cached writes and the dirty pages of a mapping are saved" $?
 [ -f "$saved/partial/e/shared" ] && [ ! -e "$saved/files/e/shared" ]
 ok "a file that another host has changed does not count as whole" $?

@@ -34,6 +34,7 @@ static struct {
 	_Atomic int unrenewed_count; /* of changes meanwhile */
 	_Atomic uint64_t room_bytes, refused_offset;
 	_Atomic bool is_quota_full;
+	_Atomic int mark_count; /* of losses */
 	struct {
 		uint64_t session, seq, index;
 		uint32_t err;
@@ -70,6 +71,12 @@ static void apply(const DistributedFs__FileRequest *request,
 	node.unrenewed_count += node.needs_renewal;
 	if (request->op == OP(RELEASE))
 		reply->err = RFS_ERR_NOENT;
+	else if (request->op == OP(WRITE) &&
+		 request->flags == DISTRIBUTED_FS__WRITE_FLAG__WRITE_LOST)
+		node.mark_count++;
+	else if (request->base_version != 0 &&
+		 request->base_version != node.version)
+		reply->err = RFS_ERR_CHANGED;
 	else if ((node.is_quota_full && !request->accepted) ||
 		 (node.refused_offset != 0 &&
 		  (request->ranges.len > 0 ||
@@ -332,7 +339,7 @@ static void the_data_of_other_files_counts_against_the_room(void **state)
 static void a_full_quota_refuses_only_what_had_no_room(void **state)
 {
 	struct write_cache_write page = {
-		.data = "page", .bytes = 4, .offset = 3, .is_mapped = true};
+		.data = "page", .bytes = 4, .is_mapped = true};
 	const struct write_cache_write near = {
 		.data = "x", .bytes = 1, .through = true};
 
@@ -349,6 +356,29 @@ static void a_full_quota_refuses_only_what_had_no_room(void **state)
 	assert_int_equal(files_write(&files, fs, handle, getpid(), &page),
 			 RFS_ERR_DQUOT);
 	assert_file("two", true);
+	assert_int_equal(node.mark_count, 1);
+}
+
+static void mapped_pages_are_merged_after_a_refusal(void **state)
+{
+	(void)state;
+	start_mount();
+	struct page_bases *bases = &handle->file->cache.bases;
+
+	WRITE("one");
+	assert_file("one", false);
+	assert_true(page_bases_open(bases));
+	handle->readable = handle->writable = true;
+	handle->file->readers++;
+	page_bases_changed(bases, 0, node.version);
+	page_bases_read(bases, 0, 3, bytes_of_text("one"), node.version);
+	node.tree.inode[INO].data[2] = 'E';
+	node.version = ++node.index;
+	WRITE("One", .is_mapped = true);
+	assert_file("OnE", false);
+	WRITE("Onx", .is_mapped = true);
+	assert_file("OnE", true);
+	assert_int_equal(node.mark_count, 0);
 }
 
 /* --- crashes --- */
@@ -452,6 +482,7 @@ int main(void)
 		TEST(a_refused_range_takes_no_other_with_it),
 		TEST(the_data_of_other_files_counts_against_the_room),
 		TEST(a_full_quota_refuses_only_what_had_no_room),
+		TEST(mapped_pages_are_merged_after_a_refusal),
 		TEST(the_next_process_sends_what_did_not_arrive),
 		TEST(the_next_process_sends_nothing_twice),
 		TEST(damaged_data_is_a_loss),
