@@ -8,6 +8,7 @@
 #ifndef RAFTFS_PROTO_REQUEST_FIELDS_H
 #define RAFTFS_PROTO_REQUEST_FIELDS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/files.pb-c.h"
@@ -43,6 +44,28 @@ static inline uint32_t
 request_sticky_uid(const DistributedFs__FileRequest *request)
 {
 	return (uint32_t)request->cookie;
+}
+
+/* OP_WRITE and OP_WRITE_RANGES: whether the data comes from a memory mapping, so
+ * that it may overdraw a quota. If base_version is not 0, the write fails with
+ * CHANGED if another client has changed the file after that version. The
+ * previous release ignores these fields, but would refuse new ones. */
+static inline void request_set_mapped(DistributedFs__FileRequest *request,
+				      bool is_mapped, uint64_t base_version)
+{
+	request->count = is_mapped;
+	request->source_offset = base_version;
+}
+
+static inline bool request_is_mapped(const DistributedFs__FileRequest *request)
+{
+	return request->count != 0;
+}
+
+static inline uint64_t
+request_base_version(const DistributedFs__FileRequest *request)
+{
+	return request->source_offset;
 }
 
 /* OP_SETTLE: the client has seen all removals of files up to this log index. If

@@ -8,6 +8,7 @@
 #include "client/lib/raftfs.h"
 #include "client/lib/session.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 
 #define WIDTH	     8u
 #define APPEND_TRIES 5u
@@ -140,8 +141,7 @@ static void describe_write(struct raftfs_pending *pending,
 	request->is_synced = write->is_synced;
 	request->stream_width = write->width;
 	request->accepted = write->is_accepted;
-	request->mapped = write->is_mapped;
-	request->base_version = write->base_version;
+	request_set_mapped(request, write->is_mapped, write->base_version);
 	if (write->append)
 		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
 	if (write->marks_loss)

@@ -104,7 +104,7 @@ uint32_t convert_overdraft_flags(const DistributedFs__FileRequest *request,
 			: request->accepted && op_has(command->op, OP_WRITES);
 
 	/* No mount has checked the room for mapped data. */
-	if (request->mapped && op_has(command->op, OP_WRITES))
+	if (request_is_mapped(request) && op_has(command->op, OP_WRITES))
 		return COMMAND_OVERDRAFT;
 	if (!is_accepted)
 		return 0;
@@ -197,7 +197,7 @@ static enum rfs_err check_end(const DistributedFs__FileRequest *request)
 static void take_base(const DistributedFs__FileRequest *request,
 		      struct command *command)
 {
-	command->base_version = request->base_version;
+	command->base_version = request_base_version(request);
 	if (command->base_version != 0)
 		command->flags |= COMMAND_IF_ALONE;
 }

@@ -14,7 +14,7 @@ BY_TEST = {
         'mapped-read-in-drop': (BASES, 'bases->cached.count == cached.count', 'cached.count > 0'),
     },
     'client/mount/file/write_queue_test': {
-        'mapped-unconditional': ('client/lib/data.c', 'request->base_version = write->base_version;', ''),
+        'mapped-unconditional': ('client/lib/data.c', 'write->is_mapped, write->base_version);', 'write->is_mapped, 0);'),
         'mapped-unmerged': ('client/mount/file/write_merge.c', 'version != 0 && version >= alone.first',
                             'version != 0'),
         'mapped-loss-unsaid': ('client/mount/file/write_queue.c', 'write->is_mapped && !write->marks_loss &&',

@@ -28,7 +28,7 @@ BY_TEST = {
     'storaged/request/convert_test': {
         'overdraft-trusts-all': (CONVERT, 'is_trusted ? COMMAND_ACCEPTED', 'true ? COMMAND_ACCEPTED'),
         'overdraft-not-late': (CONVERT, '? command->flags & COMMAND_HOLD_LATE', '? false'),
-        'overdraft-unmetered-pages': (CONVERT, 'request->mapped &&', 'false &&'),
+        'overdraft-unmetered-pages': (CONVERT, 'request_is_mapped(request) &&', 'false &&'),
         'overdraft-by-client': (CONVERT, 'command->flags & COMMAND_OVERDRAFT', 'false'),
     },
     'client/mount/file/write_queue_test': {

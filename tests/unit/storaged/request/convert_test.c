@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "proto/request_fields.h"
 #include "storaged/request/convert.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -223,7 +224,7 @@ static void mapped_pages_overdraw_within_the_limit_also_for_root(void **state)
 	const struct command write = {.op = COMMAND_WRITE};
 
 	(void)state;
-	request.mapped = true;
+	request_set_mapped(&request, true, 0);
 	assert_int_equal(convert_overdraft_flags(&request, &write, true),
 			 COMMAND_ACCEPTED | COMMAND_METERED);
 }
