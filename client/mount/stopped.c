@@ -10,6 +10,7 @@
 #include "client/lib/core/lockcall.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/saved_changes.h"
+#include "client/mount/base/sync_page.h"
 #include "client/mount/file/unsent.h"
 #include "client/mount/file/unsent_tree.h"
 #include "common/os/clock.h"
@@ -117,6 +118,7 @@ static int64_t follow_stop(void *ctx)
 	const bool is_told_early = is_first && !saved_changes_exist();
 
 	if (is_first) {
+		sync_page_dirty();
 		if (is_told_early)
 			tell(stopped);
 		if (fault_of(stopped) != NULL)

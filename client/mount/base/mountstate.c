@@ -31,6 +31,7 @@ HAS_SIZE(mountstate_lock, 64);
 HAS_SIZE(mountstate_inode, 24);
 HAS_SIZE(mountstate_note, 64);
 HAS_SIZE(mountstate_generation, 32);
+HAS_SIZE(mountstate_sync, 144);
 HAS_SIZE(succession, 48);
 HAS_SIZE(tickets_copy, 12582928);
 HAS_SIZE(losses_copy, 2883704);
@@ -145,19 +146,24 @@ enum rfs_err mountstate_create(void)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err mountstate_attach(void)
+int mountstate_fd(void)
 {
 	const char *number = getenv(MOUNTSTATE_VARIABLE);
+
+	return number != NULL ? (int)strtol(number, NULL, 10) : -1;
+}
+
+enum rfs_err mountstate_attach(void)
+{
+	const int fd = mountstate_fd();
 	struct {
 		uint64_t magic;
 		uint32_t version;
 	} start;
 	struct stat st;
 
-	if (number == NULL)
+	if (fd < 0)
 		return RFS_ERR_NOENT;
-	const int fd = (int)strtol(number, NULL, 10);
-
 	if (pread(fd, &start, sizeof(start), 0) != sizeof(start) ||
 	    start.magic != MAGIC)
 		return RFS_ERR_INVALID;

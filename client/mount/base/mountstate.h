@@ -254,6 +254,35 @@ struct mountstate_unsent {
 	_Atomic int64_t contact_ns;
 };
 
+/* How sync(2) reaches the mount (base/sync_page.h). loop_fd is 0 if the mount
+ * has no loop device. */
+struct mountstate_sync {
+	/* Inherited descriptors: the loop device, the FUSE connection of the
+	 * file behind it and its abort file (or -1), and the mount namespace
+	 * (setup/blockmount.h). */
+	int32_t loop_fd;
+	int32_t file_fd;
+	int32_t file_abort_fd;
+	int32_t namespace_fd;
+	int64_t timeout_ns;
+	/* The turn selects the present page. That page is dirty, or its write
+	 * is on the way to the syncer, if dirty_turn is turn + 1. */
+	_Atomic uint64_t turn;
+	_Atomic uint64_t dirty_turn;
+	/* Counts the saved changes that have ended. */
+	_Atomic uint64_t sent_count;
+	/* The number of descriptions that allow a writable shared mapping. */
+	_Atomic uint32_t mappable_count;
+	_Atomic uint32_t end;	     /* enum sync_page_end */
+	_Atomic uint8_t has_changes; /* saved changes exist */
+	_Atomic uint8_t has_loss;    /* the next write must fail */
+	uint8_t has_told_loss;	     /* a write has ever failed for a loss */
+	uint8_t has_failed;	     /* the last commit has failed */
+	uint8_t spare[4];
+	/* The beginning of the request that the syncer serves, or zeros. */
+	uint8_t request[80];
+};
+
 enum mountstate_kind {
 	MOUNTSTATE_REQUEST,
 	MOUNTSTATE_OPEN,
@@ -362,6 +391,12 @@ struct mountstate_head {
 
 	/* Signs the tickets of the broker's callers; 0 until it is chosen. */
 	uint8_t broker_secret[16];
+
+	struct mountstate_sync sync;
+	/* During an upgrade: the descriptor of the old program's file, which
+	 * the new program inherits; 0 if there is none. */
+	int32_t old_program_fd;
+	uint32_t spare;
 };
 
 struct mountstate {
@@ -404,6 +439,9 @@ RFS_MUST_USE enum rfs_err mountstate_create(void);
  * variable is not set, NOTSUP if the state has a later version, INVALID if the
  * file is not a mount's state, or NOMEM. */
 RFS_MUST_USE enum rfs_err mountstate_attach(void);
+
+/* Returns the descriptor of the state, or -1 if it is in private memory. */
+int mountstate_fd(void);
 
 /* For tests: the next call of mountstate_attach() acts as in a new process. */
 void mountstate_detach(void);

@@ -1,11 +1,18 @@
 /* Maps handles to their records. */
 #include "client/mount/base/opens.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 
 #include "client/mount/base/requests.h"
 
 static pthread_mutex_t removing = PTHREAD_MUTEX_INITIALIZER;
+
+/* Its mappings get dirty without a request, and outlast no RELEASE. */
+static bool is_mappable(const struct mountstate_open *open)
+{
+	return open != NULL && (open->flags & O_ACCMODE) == O_RDWR;
+}
 
 uint64_t opens_add(const struct mountstate_open *open)
 {
@@ -25,6 +32,8 @@ uint64_t opens_add(const struct mountstate_open *open)
 	record->opened_by = open->opened_by;
 	record->handle =
 		++mountstate->head.serial * MOUNTSTATE_OPENS_MAX + index;
+	if (is_mappable(record))
+		mountstate->head.sync.mappable_count++;
 	return record->handle;
 }
 
@@ -44,7 +53,11 @@ struct mountstate_open *opens_find(uint64_t handle)
 void opens_remove(uint64_t handle)
 {
 	pthread_mutex_lock(&removing);
-	mountstate_give(MOUNTSTATE_OPEN, opens_find(handle));
+	struct mountstate_open *record = opens_find(handle);
+
+	if (is_mappable(record))
+		mountstate->head.sync.mappable_count--;
+	mountstate_give(MOUNTSTATE_OPEN, record);
 	pthread_mutex_unlock(&removing);
 }
 
@@ -75,12 +88,16 @@ void opens_visit(void (*visit)(void *ctx, struct mountstate_open *open),
 void opens_resume(void)
 {
 	struct mountstate_open *record;
+	uint32_t mappable_count = 0;
 
 	mountstate_for_each (MOUNTSTATE_OPEN, record) {
 		if (requests_was_unanswered(record->opened_by)) {
 			mountstate_give(MOUNTSTATE_OPEN, record);
-		} else if (requests_was_unanswered(record->told_by)) {
-			record->inherits_loss = true;
+			continue;
 		}
+		if (requests_was_unanswered(record->told_by))
+			record->inherits_loss = true;
+		mappable_count += is_mappable(record);
 	}
+	mountstate->head.sync.mappable_count = mappable_count;
 }

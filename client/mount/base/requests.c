@@ -63,6 +63,7 @@ struct request_entry {
 	bool is_for_removal;  /* as in struct holder_wait */
 	int64_t look_raw_ns;  /* when its program's signals were last read */
 	int64_t aside_raw_ns; /* when it was last set aside; 0: never */
+	uint64_t number;      /* of the read(2) that has got it */
 	/* requests.lock_round when it began to wait for a lock; 0 if it does
 	 * not wait for one. */
 	uint64_t lock_round;
@@ -87,6 +88,7 @@ static struct {
 	int64_t paused_until_raw_ns;
 	uint64_t used_bodies; /* a bit for each */
 	uint64_t mapped_bodies;
+	_Atomic uint64_t read_count;
 	bool admits_one;		 /* in spite of the pause */
 	_Atomic unsigned int busy_count; /* of requests that may not stay */
 	requests_observer *_Atomic observer;
@@ -447,6 +449,7 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 		false;
 	entry->is_for_removal = false;
 	entry->aside_raw_ns = 0;
+	entry->number = requests.read_count++;
 	record->thread = worker_id;
 	record->is_used = true;
 	DL_APPEND(requests.reading, entry);
@@ -499,6 +502,45 @@ size_t requests_list(struct fuse_in_header *heads, size_t room)
 			heads[count++] = head_of(record_of(entry));
 	pthread_mutex_unlock(&requests.lock);
 	return count;
+}
+
+uint64_t requests_read_count(void)
+{
+	return requests.read_count;
+}
+
+static bool is_mapped_before(const struct request_entry *entry, uint64_t count)
+{
+	const struct mountstate_request *record = record_of(entry);
+	struct fuse_write_in write;
+
+	memcpy(&write, record->bytes + sizeof(struct fuse_in_header),
+	       sizeof(write));
+	return entry->number < count && head_of(record).opcode == FUSE_WRITE &&
+	       (write.write_flags & FUSE_WRITE_CACHE);
+}
+
+/* A thread that reads may have taken such a request from the kernel already. */
+bool requests_have_mapped(uint64_t read_count)
+{
+	const struct request_entry *entry;
+	bool has = false;
+
+	pthread_mutex_lock(&requests.lock);
+	DL_FOREACH (requests.reading, entry)
+		if (entry->number < read_count) {
+			(void)tgkill(getpid(), record_of(entry)->thread,
+				     REQUESTS_WAKE_SIGNAL);
+			has = true;
+		}
+	table_for_each (&requests.unanswered, entry)
+		has |= is_mapped_before(entry, read_count);
+	DL_FOREACH (requests.aside, entry)
+		has |= is_mapped_before(entry, read_count);
+	DL_FOREACH (requests.to_repeat, entry)
+		has |= is_mapped_before(entry, read_count);
+	pthread_mutex_unlock(&requests.lock);
+	return has;
 }
 
 uint64_t requests_id_of(const struct saved_call *call)

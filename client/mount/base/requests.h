@@ -55,6 +55,14 @@ bool requests_is_worker(void);
 struct fuse_in_header;
 size_t requests_list(struct fuse_in_header *heads, size_t room);
 
+/* Returns how many reads of the device have begun. */
+uint64_t requests_read_count(void);
+
+/* Returns true if one of the first read_count reads may have got a WRITE of
+ * mapped pages that has no reply yet. Call it repeatedly until it returns
+ * false. */
+bool requests_have_mapped(uint64_t read_count);
+
 /* Returns the id of the request whose request_info.saved is `call`. */
 uint64_t requests_id_of(const struct saved_call *call);
 

@@ -95,7 +95,8 @@ void saved_changes_stop(void)
 static void count_in(struct segment *segment)
 {
 	saved.segment_count += segment->change_count++ == 0;
-	saved.change_count++;
+	if (saved.change_count++ == 0)
+		mountstate->head.sync.has_changes = true;
 	segment->has_memory = segment->was_used = true;
 	if (!saved.is_trimming && saved.trimmer.turn != NULL)
 		saved.is_trimming = worker_thread_wake(&saved.trimmer);
@@ -142,7 +143,9 @@ static void discard(struct mountstate_change *change)
 		return;
 	}
 	mountstate_give(MOUNTSTATE_CHANGE, change);
-	saved.change_count--;
+	mountstate->head.sync.sent_count++;
+	if (--saved.change_count == 0)
+		mountstate->head.sync.has_changes = false;
 	if (--segment->change_count == 0) {
 		saved.segment_count--;
 		segment->used_bytes = 0;
@@ -438,5 +441,6 @@ size_t saved_changes_end_resume(void)
 	free(saved.left);
 	saved.left = NULL;
 	saved.left_count = 0;
+	mountstate->head.sync.has_changes = saved_changes_exist();
 	return saved_changes_are_kept() ? 0 : saved.change_count;
 }
