@@ -57,6 +57,8 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 		$(in_place) contrib/$$helper >$(D_HELPERS)/$$helper && \
 		chmod 755 $(D_HELPERS)/$$helper || exit 1; \
 	done
+	ln -sf mount.raftfs $(D_HELPERS)/mount.fuseblk.raftfs
+	ln -sf umount.fuse.raftfs $(D_HELPERS)/umount.fuseblk.raftfs
 	for lib in $(notdir $(SHARED)); do \
 		$(INSTALL) -m 644 $B/$$lib \
 			$(DESTDIR)$(LIBDIR)/$$lib.$(VERSION) && \
@@ -93,6 +95,8 @@ install-man:
 	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8
+	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.fuseblk.raftfs.8
+	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuseblk.raftfs.8
 
 # The scripts for other inits than systemd are for copying.
 install-doc:

@@ -14,8 +14,9 @@ static bool take(const struct mounts_entry *entry, struct mountinfo *info)
 {
 	const char *owner = strstr(entry->options, OWNER);
 
-	if (strncmp(entry->type, MOUNTS_RAFTFS, strlen(MOUNTS_RAFTFS)) != 0 ||
-	    owner == NULL)
+	if (owner == NULL ||
+	    (!mounts_is_raftfs(entry) &&
+	     strncmp(entry->type, MOUNTS_RAFTFS, strlen(MOUNTS_RAFTFS)) != 0))
 		return false;
 	info->device = entry->device;
 	info->owner = (uid_t)strtoul(owner + strlen(OWNER), NULL, 10);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -32,6 +33,7 @@
 #define START_S	   5u /* then the new program counts as hanging */
 
 #define REASON_BYTES 512
+#define OWN_PROGRAM  "/proc/self/exe"
 
 struct handover_target {
 	const char *program;
@@ -88,13 +90,15 @@ static bool open_namespace(struct handover_target *target, long caller,
 
 /* --- the trial --- */
 
+/* The trial gets this program as its input: upgrade_accepts(). */
 static _Noreturn void execute_trial(const struct handover_target *target,
 				    int output)
 {
 	static const char text[] = "it cannot be executed\n";
 	char *const argv[] = {"raftfs-mount", HANDOVER_TRIAL, NULL};
 
-	if (dup2(output, STDOUT_FILENO) >= 0 &&
+	if (dup2(open(OWN_PROGRAM, O_RDONLY | O_CLOEXEC), STDIN_FILENO) >= 0 &&
+	    dup2(output, STDOUT_FILENO) >= 0 &&
 	    dup2(output, STDERR_FILENO) >= 0 &&
 	    (target->namespace_fd < 0 ||
 	     setns(target->namespace_fd, CLONE_NEWNS) == 0))
@@ -153,7 +157,9 @@ static void enter_and_execute(struct handover_target *target)
 {
 	const int home = open(UPGRADE_NAMESPACE, O_RDONLY | O_CLOEXEC);
 	const bool moves = target->namespace_fd >= 0;
+	const int program = target->revives ? -1 : open(OWN_PROGRAM, O_PATH);
 
+	mountstate->head.old_program_fd = MAX(program, 0);
 	if (!moves || (unshare(CLONE_FS) == 0 &&
 		       setns(target->namespace_fd, CLONE_NEWNS) == 0)) {
 		alarm(START_S);
@@ -165,6 +171,9 @@ static void enter_and_execute(struct handover_target *target)
 	if (moves)
 		(void)setns(home, CLONE_NEWNS);
 	close(home);
+	mountstate->head.old_program_fd = 0;
+	if (program >= 0)
+		close(program);
 }
 
 void handover_execute_if_asked(struct handover *handover)
@@ -400,7 +409,7 @@ void handover_answer(struct handover *handover, const char *arguments,
 
 void handover_revive(struct handover *handover, char reply[MOUNTCTL_TEXT_BYTES])
 {
-	struct handover_target target = {.program = "/proc/self/exe",
+	struct handover_target target = {.program = OWN_PROGRAM,
 					 .argv = mountstate_arguments(),
 					 .namespace_fd = -1,
 					 .revives = true,

@@ -16,11 +16,13 @@
 #include "client/mount/serving.h"
 #include "client/mount/file/unsent_reach.h"
 #include "client/mount/setup/background.h"
+#include "client/mount/setup/blockmount.h"
 #include "client/mount/setup/guard.h"
 #include "client/mount/setup/mountflags.h"
 #include "client/mount/setup/mountpoint.h"
 #include "client/mount/setup/remount.h"
 #include "client/mount/setup/sleep_hook.h"
+#include "client/mount/setup/syncer.h"
 #include "client/mount/setup/unmount.h"
 #include "client/mount/setup/upgrade.h"
 #include "client/mount/setup/volumectl.h"
@@ -28,12 +30,14 @@
 #include "common/os/clock.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
+#include "common/os/process.h"
 #include "common/units.h"
 
 #define WAIT_STEP_US  100000
 #define TRIAL_WAIT_NS (5 * NS_PER_SEC) /* for a node that restarts */
 
-static struct serving serving = {.notify.echoing = PTHREAD_MUTEX_INITIALIZER};
+static struct serving serving = {.notify.echoing = PTHREAD_MUTEX_INITIALIZER,
+	.host_sync.context_fd = -1};
 
 /* Paths must hold after the change to "/" that comes with the background. */
 static void make_absolute(struct options *options)
@@ -324,7 +328,9 @@ static void share_with_successors(struct mount *mount,
 	struct mountstate_head *head = &mountstate->head;
 
 	head->device = mountpoint_device(options->mountpoint);
-	head->fuse_fd = inherited(fuse_session_fd(mount->session));
+	if (!blockmount_is_used())
+		head->fuse_fd = fuse_session_fd(mount->session);
+	(void)inherited(head->fuse_fd);
 	head->control_fd = inherited(mountctl_listen(head->device));
 	head->abort_fd = inherited(watcher_open_abort_file(head->device));
 	head->is_foreground = options->foreground || options->debug;
@@ -355,13 +361,30 @@ static bool enter_background(struct mount *mount, const struct options *options)
 	return true;
 }
 
+static bool mount_session(struct mount *mount, const struct options *options)
+{
+	const char *obstacle = blockmount_mount(options, mount->anonymous,
+						&serving.host_sync.context_fd);
+
+	if (obstacle == NULL)
+		return true;
+	if (fuse_session_mount(mount->session, options->mountpoint) != 0)
+		return false;
+	if (options->commit_ns != 0)
+		fprintf(stderr,
+			"raftfs-mount: sync and syncfs will not wait for this "
+			"mount, because %s; use \"sync %s\" instead\n",
+			obstacle, options->mountpoint);
+	return true;
+}
+
 static bool mount_if_free(struct mount *mount, const struct options *options,
 			  struct mountpoint_old *old, int *status)
 {
 	int lock_fd;
 	const bool is_mounted =
 		mountpoint_take(options, mount->fs, old, &lock_fd, status) &&
-		fuse_session_mount(mount->session, options->mountpoint) == 0;
+		mount_session(mount, options);
 
 	if (lock_fd >= 0)
 		close(lock_fd);
@@ -375,6 +398,7 @@ static int mount_and_serve(struct mount *mount, const struct options *options,
 
 	if (!has_device() || !mount_if_free(mount, options, old, &status))
 		return status;
+	process_forbid_dumps();
 	share_with_successors(mount, options);
 	if (!mountflags_complete(options->flags, options->mountpoint)) {
 		fprintf(stderr,
@@ -386,7 +410,7 @@ static int mount_and_serve(struct mount *mount, const struct options *options,
 		watcher_start();
 		return serving_run(&serving);
 	}
-	fuse_session_unmount(mount->session);
+	serving_unmount(&serving);
 	return EXIT_FAILURE;
 }
 
@@ -467,6 +491,8 @@ static int mount_again(struct options *options)
 	struct mount *mount = &serving.mount;
 
 	log_init("raftfs-mount", NULL);
+	process_forbid_dumps();
+	blockmount_keep_namespace();
 	if (!head->is_foreground)
 		background_log(head->mountpoint);
 	serving_block_signals();
@@ -494,6 +520,7 @@ static int mount_again(struct options *options)
  * output. libfuse judges the options that this program does not know. */
 static int try_take_over(void)
 {
+	process_forbid_dumps();
 	char **argv = upgrade_accepts(getppid()) && attach_state()
 			      ? mountstate_arguments()
 			      : NULL;
@@ -561,5 +588,7 @@ int main(int argc, char **argv)
 		return try_take_over();
 	if (argc > 0 && strcmp(argv[0], WATCHER_NAME) == 0)
 		return watcher_main(argc, argv);
+	if (argc > 0 && strcmp(argv[0], SYNCER_NAME) == 0)
+		return syncer_main(argc, argv);
 	return mount_main(argc, argv);
 }

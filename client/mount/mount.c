@@ -14,9 +14,6 @@
 #include "client/mount/ops/next_session.h"
 #include "common/os/log.h"
 
-/* Buffered reads are background requests. At this limit the kernel sends no
- * more of them, so it must be above the number that wait for the store. */
-#define BACKGROUND_MAX 16384u
 /* From here on, the kernel reads only what programs ask for. */
 #define CONGESTED_FROM 48u
 
@@ -267,7 +264,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	conn->max_write = RAFTFS_WINDOW_BYTES;
 	conn->max_read = RAFTFS_WINDOW_BYTES;
 	conn->max_readahead = RAFTFS_WINDOW_BYTES;
-	conn->max_background = BACKGROUND_MAX;
+	conn->max_background = FUSE_COMPAT_BACKGROUND_MAX;
 	conn->congestion_threshold = CONGESTED_FROM;
 	/* A write acknowledged by the kernel alone is no write. */
 	conn->want &= ~(unsigned int)FUSE_CAP_WRITEBACK_CACHE;

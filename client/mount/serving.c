@@ -14,10 +14,12 @@
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/hard.h"
 #include "client/mount/base/saved_changes.h"
+#include "client/mount/base/sync_page.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/file/load_reports.h"
 #include "client/mount/ops/commit.h"
 #include "client/mount/revival.h"
+#include "client/mount/setup/blockmount.h"
 #include "client/mount/setup/mountflags.h"
 #include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/watcher.h"
@@ -217,6 +219,7 @@ static int serve(struct serving *serving)
 		watcher_check();
 		handover_execute_if_asked(&serving->handover);
 	}
+	sync_page_end(SYNC_PAGE_ABORTED);
 	handover_cancel(&serving->handover);
 	hard_end();
 	/* The loop notices the end only when its wait is interrupted. */
@@ -257,7 +260,7 @@ static void close_device(int fd)
 
 /* libfuse can unmount only what its own process has mounted. The connection
  * ends first, because an unmount may send requests. */
-static void unmount(struct fuse_session *session)
+void serving_unmount(struct serving *serving)
 {
 	struct mountstate_head *head = &mountstate->head;
 	struct pollfd device = {.fd = head->fuse_fd};
@@ -265,12 +268,13 @@ static void unmount(struct fuse_session *session)
 	struct mountinfo info;
 
 	watcher_stop();
+	blockmount_release();
 	watcher_abort_connection();
 	close_device(head->fuse_fd);
 	if (is_connected && mountinfo_find(head->mountpoint, &info) &&
 	    info.device == head->device)
 		detach(head->mountpoint);
-	fuse_session_unmount(session);
+	fuse_session_unmount(serving->mount.session);
 }
 
 static volatile sig_atomic_t final_status;
@@ -314,6 +318,7 @@ int serving_run(struct serving *serving)
 	load_reports_start(mount->fs, &mount->inodes);
 	if (serving->resume.mount != NULL)
 		resume_finish(&serving->resume);
+	host_sync_start(&serving->host_sync, mount);
 	inotify_thread_start(&serving->notify, mount, options->mountpoint);
 	saved_changes_start();
 	stopped_watch(&serving->stopped, mount);
@@ -325,8 +330,9 @@ int serving_run(struct serving *serving)
 	leases_stop(&mount->leases);
 	gate_stop(&mount->leases);
 	fuse_compat_end_notifications();
-	unmount(mount->session);
+	serving_unmount(serving);
 	finish(serving, status);
+	host_sync_stop(&serving->host_sync);
 	broker_stop(&mount->broker);
 	stopped_fini(&serving->stopped);
 	load_reports_stop();

@@ -5,6 +5,7 @@
 
 #include "client/mount/exclusive.h"
 #include "client/mount/handover.h"
+#include "client/mount/host_sync.h"
 #include "client/mount/resume.h"
 #include "client/mount/setup/options.h"
 #include "client/mount/stopped.h"
@@ -17,6 +18,7 @@ struct serving {
 	struct exclusive exclusive;
 	struct stopped stopped;
 	struct handover handover;
+	struct host_sync host_sync;
 	struct mountctl ctl;
 
 	pthread_t main_thread;
@@ -36,6 +38,9 @@ void serving_block_signals(void);
  * unsent changes. Call it when the file system is mounted and the process is in
  * the background. Returns the exit status. */
 int serving_run(struct serving *serving);
+
+/* Ends the FUSE connection and unmounts. serving_run() does that itself. */
+void serving_unmount(struct serving *serving);
 
 /* Makes the mount's options appear in `raftfs sessions`. Call it before the
  * first session. */

@@ -2,6 +2,7 @@
 #include "common/os/mounts.h"
 
 #include <libmount/libmount.h>
+#include <string.h>
 
 bool mounts_open(struct mounts *mounts, const char *file)
 {
@@ -34,6 +35,12 @@ bool mounts_next(struct mounts *mounts, struct mounts_entry *entry)
 		.options = or_empty(mnt_fs_get_fs_options(fs)),
 	};
 	return true;
+}
+
+bool mounts_is_raftfs(const struct mounts_entry *entry)
+{
+	return strcmp(entry->type, MOUNTS_RAFTFS) == 0 ||
+	       strcmp(entry->type, MOUNTS_RAFTFS_BLOCK) == 0;
 }
 
 /* The first entry of a device carries the mark. */

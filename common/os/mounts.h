@@ -7,8 +7,10 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#define MOUNTS_OWN    "/proc/self/mountinfo"
-#define MOUNTS_RAFTFS "fuse.raftfs"
+#define MOUNTS_OWN "/proc/self/mountinfo"
+/* The types of a raftfs mount without and with a loop device. */
+#define MOUNTS_RAFTFS	    "fuse.raftfs"
+#define MOUNTS_RAFTFS_BLOCK "fuseblk.raftfs"
 /* Each file of a raftfs mount has this extended attribute, which listxattr(2)
  * does not show. Its value is the path, in the cluster, of the directory that
  * was mounted. */
@@ -36,6 +38,8 @@ bool mounts_open(struct mounts *mounts, const char *file);
 /* Gets the next mount; returns false at the end. The last entry for a path is
  * its topmost mount. */
 bool mounts_next(struct mounts *mounts, struct mounts_entry *entry);
+
+bool mounts_is_raftfs(const struct mounts_entry *entry);
 
 /* Returns true only the first time for each device, so that a file system with
  * bind mounts is handled once. */

@@ -91,14 +91,19 @@ void process_notify(const char *state)
 	close(fd);
 }
 
+void process_forbid_dumps(void)
+{
+	if (getenv("RAFTFS_DUMPABLE") == NULL &&
+	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) != 0)
+		log_warn("cannot forbid core dumps; continuing");
+}
+
 void process_harden(void)
 {
 	int null_fd;
 
 	umask(077);
-	if (getenv("RAFTFS_DUMPABLE") == NULL &&
-	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) != 0)
-		log_warn("cannot forbid core dumps; continuing");
+	process_forbid_dumps();
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
 		log_warn("cannot set no_new_privs; continuing");
 	signal(SIGPIPE, SIG_IGN);

@@ -14,9 +14,13 @@
  * sent only once: the call then waits for room, up to a second at a time. */
 void process_notify(const char *state);
 
-/* Sets umask 077 and no_new_privs, takes stdin from /dev/null, and ignores
- * SIGPIPE. Forbids core dumps, which would have secrets, unless RAFTFS_DUMPABLE
- * is set. */
+/* Forbids core dumps, which would have secrets, unless RAFTFS_DUMPABLE is set.
+ * That lasts until execve(2), and also closes most of /proc/PID to processes
+ * without CAP_SYS_PTRACE. */
+void process_forbid_dumps(void);
+
+/* Sets umask 077 and no_new_privs, takes stdin from /dev/null, ignores SIGPIPE,
+ * and calls process_forbid_dumps(). */
 void process_harden(void);
 
 /* Switches permanently to `user`: all ids, no supplementary groups, no

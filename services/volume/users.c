@@ -119,7 +119,7 @@ static const char *next_mount(const struct users_host *host,
 	struct mounts_entry line;
 
 	while (mounts_next(mounts, &line))
-		if (strcmp(line.type, MOUNTS_RAFTFS) == 0 &&
+		if (mounts_is_raftfs(&line) &&
 		    strncmp(line.source, host->driver, bytes) == 0 &&
 		    line.source[bytes] == ':' &&
 		    (*session = session_note_read(

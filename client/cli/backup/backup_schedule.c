@@ -62,8 +62,8 @@ static bool is_on_raftfs(const char *dir)
 	if (stat(dir, &own) != 0 || !mounts_open(&mounts, MOUNTS_OWN))
 		return false;
 	while (!is_found && mounts_next(&mounts, &entry))
-		is_found = entry.device == own.st_dev &&
-			   strcmp(entry.type, MOUNTS_RAFTFS) == 0;
+		is_found =
+			entry.device == own.st_dev && mounts_is_raftfs(&entry);
 	mounts_close(&mounts);
 	return is_found;
 }

@@ -265,9 +265,7 @@ static struct host_mount *mount_of_path(const struct check *check,
 		    (best == NULL ||
 		     strlen(at->entry.path) > strlen(best->entry.path)))
 			best = at;
-	return best != NULL && strcmp(best->entry.type, MOUNTS_RAFTFS) == 0
-		       ? best
-		       : NULL;
+	return best != NULL && mounts_is_raftfs(&best->entry) ? best : NULL;
 }
 
 /* The cluster's path for one in this mount; NULL: not known. */

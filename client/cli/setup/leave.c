@@ -292,7 +292,7 @@ static void tell_if_shared(const struct config *config)
 static bool uses_host(const struct mounts_entry *mount,
 		      const struct config *config)
 {
-	return strcmp(mount->type, MOUNTS_RAFTFS) == 0 &&
+	return mounts_is_raftfs(mount) &&
 	       (mount_mark_exists(config, mount->device) ||
 		strcmp(config->path, RAFTFS_CONF) == 0 ||
 		strcmp(mount->source, config->path) == 0 ||

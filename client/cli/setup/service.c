@@ -75,7 +75,7 @@ static bool reload_may_hang(void)
 
 	mounts_open(&mounts, MOUNTS_OWN);
 	while (!found && mounts_next(&mounts, &each))
-		found = strcmp(each.type, MOUNTS_RAFTFS) == 0;
+		found = mounts_is_raftfs(&each);
 	mounts_close(&mounts);
 	return found;
 }

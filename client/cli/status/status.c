@@ -329,7 +329,7 @@ static void add_stopped_mounts(const struct cli *cli, struct verdict *verdict)
 		    RFS_ERR_OK &&
 	    mounts_open(&mounts, MOUNTS_OWN)) {
 		while (mounts_next(&mounts, &entry))
-			if (strcmp(entry.type, MOUNTS_RAFTFS) == 0 &&
+			if (mounts_is_raftfs(&entry) &&
 			    mounts_is_new_device(&mounts, &entry))
 				add_if_stopped(config, &entry, verdict);
 		mounts_close(&mounts);

@@ -21,6 +21,7 @@
 #include "client/mount/base/requests.h"
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/base/subdir.h"
+#include "client/mount/base/sync_page.h"
 #include "common/check.h"
 
 /* FUSE_DIRECT_IO_ALLOW_MMAP of Linux 6.6, as a bit of flags2. */
@@ -100,7 +101,6 @@ static bool refuse_if_stopped(int fd, const void *request, size_t bytes)
 		keep_mapped(request, bytes);
 	switch (head.opcode) {
 	case FUSE_BATCH_FORGET:
-	case FUSE_DESTROY:
 	case FUSE_FLUSH:
 	case FUSE_FORGET:
 	case FUSE_INIT:
@@ -129,12 +129,27 @@ static bool refuse_if_old(int fd, const void *request, size_t bytes)
 	return true;
 }
 
+/* The type fuseblk sends DESTROY, and the unmount waits for it. libfuse would
+ * stop the mount's modules before the last commit. */
+static bool answer_if_destroy(int fd, const void *request)
+{
+	struct fuse_in_header head;
+
+	memcpy(&head, request, sizeof(head));
+	if (head.opcode != FUSE_DESTROY)
+		return false;
+	sync_page_end(SYNC_PAGE_UNMOUNTED);
+	(void)reply_error(fd, head.unique, 0);
+	return true;
+}
+
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 {
 	ssize_t bytes = requests_read(fd, buffer, room);
 
 	(void)userdata;
-	if (bytes > 0 && (refuse_if_old(fd, buffer, (size_t)bytes) ||
+	if (bytes > 0 && (answer_if_destroy(fd, buffer) ||
+			  refuse_if_old(fd, buffer, (size_t)bytes) ||
 			  refuse_if_stopped(fd, buffer, (size_t)bytes))) {
 		errno = EINTR; /* libfuse reads again */
 		return -1;
@@ -149,6 +164,8 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	 * only ENODEV for a normal end. */
 	if (bytes < 0 && errno == ECONNABORTED)
 		errno = ENODEV;
+	if (bytes < 0 && errno == ENODEV)
+		sync_page_end(SYNC_PAGE_ABORTED);
 	return bytes;
 }
 
@@ -225,6 +242,7 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	(void)userdata;
 	if (head->unique == 0)
 		return notify(fd, parts, count, NULL);
+	sync_page_dirty_if_needed(); /* M14 */
 	/* A request that was under way at a stop may have seen older data. */
 	if (mountstate->head.ownership.is_stopped)
 		return reply_error(fd, head->unique, EIO);

@@ -15,6 +15,10 @@ struct requests_writer;
  * have. */
 #define FUSE_COMPAT_UNNAMED "/"
 
+/* Buffered reads are background requests. At this limit the kernel sends no
+ * more of them, so it must be above the number that wait for the store. */
+#define FUSE_COMPAT_BACKGROUND_MAX 16384u
+
 /* `fd` is the descriptor of /dev/fuse, which must be mounted already. Returns
  * false if memory runs out. */
 bool fuse_compat_install(struct fuse_session *session, int fd);

@@ -18,10 +18,11 @@ void readahead_raise(struct readahead *readahead)
 	unsigned int kib = 0;
 
 	if (atomic_flag_test_and_set(&readahead->raised) ||
-	    readahead->minor == 0)
+	    (readahead->major == 0 && readahead->minor == 0))
 		return;
-	snprintf(path, sizeof(path), "/sys/class/bdi/%u:%u/read_ahead_kb",
-		 readahead->major, readahead->minor);
+	snprintf(path, sizeof(path), "/sys/class/bdi/%u:%u%s/read_ahead_kb",
+		 readahead->major, readahead->minor,
+		 readahead->major != 0 ? "-fuseblk" : "");
 	FILE *file = fopen(path, "r+e");
 
 	if (file == NULL)

@@ -15,6 +15,7 @@
 
 #include "client/lib/asker.h"
 #include "client/lib/mountctl.h"
+#include "client/mount/setup/watcher.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
@@ -63,7 +64,7 @@ static int await_child(pid_t child, int64_t limit_ns)
 	return ended == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-static bool run_umount(const struct order *order)
+static pid_t start_umount(const struct order *order)
 {
 	const pid_t child = fork();
 
@@ -73,6 +74,51 @@ static bool run_umount(const struct order *order)
 		perror("raftfs-mount: " ASKER_UMOUNT);
 		_exit(EXIT_FAILURE);
 	}
+	return child;
+}
+
+static bool run_umount(const struct order *order)
+{
+	return await_child(start_umount(order), INT64_MAX) == 0;
+}
+
+static bool waits_for_fuse(pid_t process)
+{
+	char path[32], function[64] = "";
+
+	snprintf(path, sizeof(path), "/proc/%d/wchan", (int)process);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd >= 0) {
+		(void)!read(fd, function, sizeof(function) - 1);
+		close(fd);
+	}
+	return strstr(function, "request_wait_answer") != NULL ||
+	       strstr(function, "fuse_") != NULL;
+}
+
+/* The last unmount of the type fuseblk waits for the mount's process, and
+ * blocks each sync(2) of the host meanwhile. Only an abort ends that wait. An
+ * earlier abort would also end the bind mounts. */
+static bool run_umount_of_silent(const struct order *order, dev_t device)
+{
+	const int abort_fd = watcher_open_abort_file(device);
+	const pid_t child = start_umount(order);
+	siginfo_t ended = {.si_pid = 0};
+	struct mountinfo info;
+
+	while (abort_fd >= 0 && child > 0 &&
+	       waitid(P_PID, (id_t)child, &ended,
+		      WEXITED | WNOHANG | WNOWAIT) == 0 &&
+	       ended.si_pid == 0) {
+		if ((!mountinfo_find(order->path, &info) ||
+		     info.device != device) &&
+		    waits_for_fuse(child))
+			(void)!write(abort_fd, "1", 1);
+		usleep(LOOK_US);
+	}
+	if (abort_fd >= 0)
+		close(abort_fd);
 	return await_child(child, INT64_MAX) == 0;
 }
 
@@ -220,7 +266,10 @@ static bool unmount(const struct order *order, const struct mountinfo *info)
 		       "may not be committed");
 	else
 		committed = commit_if_hard(order, link);
-	const bool unmounted = run_umount(order);
+	const bool unmounted =
+		found == MOUNTCTL_ANSWERS
+			? run_umount(order)
+			: run_umount_of_silent(order, info->device);
 
 	/* Also if the mount is busy: the host may be shutting down. */
 	if (found == MOUNTCTL_ANSWERS) {

@@ -70,8 +70,11 @@ static int read_release(pid_t mount, char release[RELEASE_BYTES])
 	struct stat st;
 
 	snprintf(path, sizeof(path), "/proc/%d/exe", (int)mount);
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
+	/* A mount that forbids core dumps gives its program as the input. */
+	if (fd < 0 && errno == EACCES)
+		fd = dup(STDIN_FILENO);
 	if (fd < 0)
 		return errno;
 	void *program = fstat(fd, &st) == 0
