@@ -197,7 +197,7 @@ mount_default() { options=defaults mount_raftfs "$@"; }
 
 stop_raftfs() {
 	local place pid supervisors
-	findmnt -lno TARGET -t fuse.raftfs | while read -r place; do
+	findmnt -lno TARGET -t fuse.raftfs,fuseblk.raftfs | while read -r place; do
 		on "${place##*.}" "$FROM/raftfs-mount" -u "$place"
 	done
 	mapfile -t supervisors < <(awk '{ print $1 }' "$D"/raftfs/h*/run/supervisor.pid)
@@ -267,7 +267,7 @@ count_flushes() { # place, its host
 }
 
 # The copies here would keep other mounts from ending.
-umount -acil -t fuse.raftfs
+umount -acil -t fuse.raftfs,fuseblk.raftfs
 mkdir -p "$D/disk"
 echo "$WITNESS_SYNC_MS" >"$D/disk/witness_ms"
 trap 'tail -n 5 "$D/setup.log" >&2' ERR

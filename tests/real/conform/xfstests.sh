@@ -27,11 +27,12 @@ unfit_tests() {
 
 protect_host() {
 	local name caches=/proc/sys/vm/drop_caches
-	findmnt -lno TARGET -t fuse.raftfs | tac | xargs -rd '\n' umount -icln
+	findmnt -lno TARGET -t fuse.raftfs,fuseblk.raftfs | tac | xargs -rd '\n' umount -icln
 	mkdir "$T/dev"
 	mount -t tmpfs -o mode=755 none "$T/dev"
 	mkdir -m 1777 "$T/dev/shm"
 	cp -a /dev/{null,zero,full,random,urandom,tty,fuse,fd,stdin,stdout,stderr} "$T/dev"
+	[ ! -e /dev/loop-control ] || cp -a /dev/loop-control "$T/dev"
 	mount --rbind "$T/dev" /dev
 	if [ "${DROP_CACHES:-1}" = 0 ]; then
 		mount --bind /dev/null $caches
@@ -63,11 +64,13 @@ install_helpers() {
 		sed "s|@PREFIX@|$T|" "$SOURCE/contrib/$name" >"$T/sbin/$name"
 	done
 	cp "$SOURCE/tests/real/conform/xfstests-mount.sh" "$T/sbin/mount.fuse.raftfs"
+	ln -s mount.raftfs "$T/sbin/mount.fuseblk.raftfs"
+	ln -s umount.fuse.raftfs "$T/sbin/umount.fuseblk.raftfs"
 	# xfstests compares the type that df(1) shows with "fuse".
 	cat >"$T/bin/df" <<-EOF
 		#!/bin/bash
 		set -o pipefail
-		$(command -v df) "\$@" | sed 's/ fuse\.raftfs / fuse /'
+		$(command -v df) "\$@" | sed 's/ fuse\(blk\)\?\.raftfs / fuse /'
 	EOF
 	chmod 755 "$T"/sbin/* "$T/bin/df"
 	mount -t overlay -o "lowerdir=$T/sbin:/usr/sbin" none /usr/sbin

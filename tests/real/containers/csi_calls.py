@@ -143,7 +143,7 @@ def stats(volume):
 
 
 def mounts():
-    return run("findmnt", "-lno", "TARGET", "-t", "fuse.raftfs").stdout.split()
+    return run("findmnt", "-lno", "TARGET", "-t", "fuse.raftfs,fuseblk.raftfs").stdout.split()
 
 
 def mount_pids(volume):

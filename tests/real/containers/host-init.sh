@@ -7,7 +7,7 @@ W=$1 home=$1/h$2
 
 hostname "h$2"
 # The copies here would keep the mounts of other tests from ending.
-findmnt -lno TARGET -t fuse.raftfs,nsfs | tac | xargs -rd '\n' umount -icln || true
+findmnt -lno TARGET -t fuse.raftfs,fuseblk.raftfs,nsfs | tac | xargs -rd '\n' umount -icln || true
 
 # A new mount of a hierarchy has this namespace's cgroup as its root.
 hierarchies=$(findmnt -rno TARGET,FSTYPE,FS-OPTIONS -t cgroup,cgroup2 | grep ^/sys/fs/cgroup)

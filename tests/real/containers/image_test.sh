@@ -26,7 +26,7 @@ follow() { # comment-number N
 keep_token() { token=$(grep -oE 'node1\.[-_A-Za-z0-9]+' "$W/said" | tail -n 1); }
 load_image() { follow 1 "$1"; }
 is_healthy() { on_host "$1" docker exec raftfs raftfs status; }
-is_mounted() { on_host "$1" findmnt -t fuse.raftfs /mnt/raftfs; }
+is_mounted() { on_host "$1" findmnt -t fuse.raftfs,fuseblk.raftfs /mnt/raftfs; }
 start_mount() { follow 4 "$1" && wait_until 10 is_mounted "$1"; }
 has_large() { on_host "$1" cmp /mnt/raftfs/large "$W/large"; }
 

@@ -32,7 +32,7 @@ kill_all() {
 	local path
 	end 1 kubelet && end 1 containerd || return
 	shim_families | xargs kill -KILL
-	for path in $(on_host 1 findmnt -lno TARGET -t fuse.raftfs | sort -r); do
+	for path in $(on_host 1 findmnt -lno TARGET -t fuse.raftfs,fuseblk.raftfs | sort -r); do
 		on_host 1 raftfs-mount -u -f "$path" || return
 	done
 }

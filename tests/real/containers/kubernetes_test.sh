@@ -5,7 +5,7 @@
 # shellcheck source=tests/real/containers/kubernetes.sh
 . "$(dirname "$0")/kubernetes.sh"
 
-has_no_mounts() { [ "$(on_host "$1" grep -c fuse.raftfs /proc/mounts)" = 0 ] && ! mount_pids "$1"; } # N
+has_no_mounts() { [ "$(on_host "$1" grep -c -e fuse.raftfs -e fuseblk.raftfs /proc/mounts)" = 0 ] && ! mount_pids "$1"; } # N
 says() { kube exec "$1" -- sh -c "$2" | grep -E "$3"; } # pod script pattern
 
 both_write() {

@@ -117,7 +117,7 @@ is_upgraded() { # N
 	[ "/proc/$(host_pids "$1" 'raftfs-mount -o')/ns/mnt" -ef \
 		"/proc/$(host_pids "$1" '^raftfs-csi$')/ns/mnt" ]
 }
-has_no_mounts() { [ "$(on_host "$1" grep -c fuse.raftfs /proc/mounts)" = 0 ]; } # N
+has_no_mounts() { [ "$(on_host "$1" grep -c -e fuse.raftfs -e fuseblk.raftfs /proc/mounts)" = 0 ]; } # N
 delete_volume() { wait_until 20 ask volume delete "$1"; }
 
 before_hosts_end() {

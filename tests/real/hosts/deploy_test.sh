@@ -29,11 +29,11 @@ on 3 "cp /etc/fstab fstab
 	echo /etc/raftfs/raftfs.conf /home/ann raftfs \
 		_netdev,nofail,relatime,ro,user,x-systemd.automount >/etc/fstab
 	$ann sh -ec 'cd /; mount /home/ann; grep -q hello /home/ann/ci/greeting
-		grep -q \"fuse.raftfs ro,\" /proc/mounts; umount /home/ann'
+		grep -q \"fuse[blk]*.raftfs ro,\" /proc/mounts; umount /home/ann'
 	mv fstab /etc/fstab"
 ok "a user mounts and unmounts what fstab allows" $?
 on 4 'umount /mnt; mount -a 2>/dev/null; mount -a; grep -q hello /mnt/greeting' &&
-	[ "$(on 4 'grep -c fuse.raftfs /proc/mounts')" = 1 ]
+	[ "$(on 4 'grep -c -e fuse.raftfs -e fuseblk.raftfs /proc/mounts')" = 1 ]
 ok "the fourth host mounts by fstab, and only once" $?
 
 # --- the node restarts below its mounts; reset-failed clears the limit of five starts in 10 s

@@ -64,7 +64,7 @@ start_host() { # N
 		echo 0 >"$CGROUP/$1/cgroup.procs"
 		# shellcheck disable=SC2016 # for the inner shell
 		exec "${network[@]}" unshare --mount sh -ec '
-			umount -acil -t fuse.raftfs # copies would keep other mounts alive
+			umount -acil -t fuse.raftfs,fuseblk.raftfs # copies would keep other mounts alive
 			mount -t tmpfs -o mode=755 run /run
 			mount -t cgroup2 cgroup /sys/fs/cgroup
 			mkdir /run/bpf

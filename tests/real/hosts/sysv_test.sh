@@ -13,7 +13,7 @@ install /dev/stdin "$root/usr/sbin/runlevel" <<<$'#!/bin/sh\necho N 2'
 # The host has mounts and processes of its own; its first process only reaps.
 # shellcheck disable=SC2016 # for the inner shell
 nsenter --net="/run/netns/$NS-n1" unshare --mount --pid --fork --kill-child sh -euc '
-	umount -acil -t fuse.raftfs
+	umount -acil -t fuse.raftfs,fuseblk.raftfs
 	mount --bind "$0" "$0"
 	mount -t proc proc "$0/proc"
 	exec chroot "$0" sh -c "touch /run/booted; while :; do sleep 1000 & wait; done"' "$root" &

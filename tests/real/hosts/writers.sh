@@ -30,7 +30,7 @@ all_is_kept() { # writers' N, round, reader's N, directory in the cluster
 	done
 }
 
-is_mounted() { on "$1" 'ls /mnt; findmnt --types fuse.raftfs /mnt' >/dev/null; } # N
+is_mounted() { on "$1" 'ls /mnt; findmnt --types fuse.raftfs,fuseblk.raftfs /mnt' >/dev/null; } # N
 
 reboot_during_writes() { # N round what [directory in the cluster]
 	local began=$EPOCHREALTIME

@@ -1,7 +1,8 @@
 #!/bin/busybox sh
 # The first process of the guest. Its root is that of the host, read-only, under an overlay
 # on the scratch disk. It runs the script "job" of that disk, and powers off. If the disk has
-# the file "boot", it starts the init of that root instead.
+# the file "boot", it starts the init of that root instead. If the job names a unit in
+# /run/next-unit, systemd starts that unit after the job.
 # shellcheck shell=sh
 set -e
 /bin/busybox --install -s /bin
@@ -33,5 +34,8 @@ cp /bin/busybox run
 ip link set lo up
 # Not chroot: the kernel refuses user namespaces there.
 [ ! -e run/disk/boot ] || exec switch_root . /sbin/init
+# shellcheck disable=SC2016 # for bash
 exec switch_root . /bin/bash -c \
-	'bash /run/disk/job 2>&1 | cat >/dev/ttyS1; sync; /run/busybox poweroff -f'
+	'bash /run/disk/job 2>&1 | cat >/dev/ttyS1
+	[ ! -e /run/next-unit ] || exec /lib/systemd/systemd --unit="$(cat /run/next-unit)"
+	sync; /run/busybox poweroff -f'

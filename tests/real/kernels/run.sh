@@ -5,6 +5,7 @@
 #	KERNELS   Debian releases: bullseye has Linux 5.10, bookworm has 6.1, trixie has 6.12
 #	TESTS     system tests; "none" leaves only the cases
 #	MODES     of the mount, see tests/system/lib/modes.sh
+#	SYNC      boots of sync.sh, of "cut" and "systemd"; "none" leaves them out
 #	CASES     a directory of further scripts, see cases.sh
 set -u
 cd "$(dirname "$0")/../../.." || exit 2
@@ -15,6 +16,7 @@ cd "$(dirname "$0")/../../.." || exit 2
 KERNELS=${KERNELS:-bullseye bookworm trixie}
 TESTS=${TESTS:-model_test.sh mount_inodes_test.sh names_elsewhere_test.sh subdir_test.sh}
 MODES=${MODES:-default lease-commit remote}
+SYNC=${SYNC:-cut systemd}
 CASES=${CASES:+$(realpath "$CASES")}
 LIMIT_S=14400
 verbose=1
@@ -26,7 +28,7 @@ write_job() {
 }
 
 run_guest() { # release
-	bash tests/real/kernels/image.sh "$1" "$B/kernels/$1" && boot_guest "$B/kernels/$1" "$(write_job)"
+	boot_guest "$B/kernels/$1" "$(write_job)"
 }
 
 if [ "$(uname -m)" != x86_64 ]; then
@@ -36,7 +38,13 @@ elif [ $# = 1 ]; then
 	run_guest "$1"
 else
 	width=$((CORES < 2 ? 1 : 2))
+	# Two jobs may need one image at once.
+	for release in $KERNELS; do bash tests/real/kernels/image.sh "$release" "$B/kernels/$release" || exit 2; done
 	export KERNELS TESTS MODES CASES
-	for release in $KERNELS; do tally "kernel-$release" bash tests/real/kernels/run.sh "$release"; done
+	for release in $KERNELS; do
+		[ "$TESTS$CASES" = none ] || tally "kernel-$release" bash tests/real/kernels/run.sh "$release"
+		# shellcheck disable=SC2086 # a list
+		[ "$SYNC" = none ] || tally "sync-$release" bash tests/real/kernels/sync.sh "$release" $SYNC
+	done
 	verdict
 fi

@@ -70,7 +70,7 @@ has_one_time_daemon() {
 }
 
 check_recovery() {
-	must "all guests have the mount" eventually on_all 'findmnt --types fuse.raftfs /mnt'
+	must "all guests have the mount" eventually on_all 'findmnt --types fuse.raftfs,fuseblk.raftfs /mnt'
 	expect "raftfs alone keeps their clocks" eventually has_one_time_daemon
 	expect "all have the true time" eventually for_each has_true_time "${GUESTS[@]}"
 	must "all say that the cluster is healthy" eventually on_all 'raftfs status'
@@ -127,7 +127,7 @@ step_sick_boot() {
 	must "the vote file of n3 is damaged" on 3 "systemctl stop raftfs; cp $vote vote; head -c 8192 /dev/zero >$vote; sync"
 	must "n3 reboots" restart_host 3
 	expect "its boot ends, and it mounts through the others" eventually on 3 '
-		systemctl is-active multi-user.target; findmnt --types fuse.raftfs /mnt'
+		systemctl is-active multi-user.target; findmnt --types fuse.raftfs,fuseblk.raftfs /mnt'
 	expect "it reads the tree" has_tree 3
 	must "its node gets the file back" on 3 "systemctl stop raftfs; cat vote >$vote; systemctl start raftfs"
 	check_recovery

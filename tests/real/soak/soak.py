@@ -87,7 +87,7 @@ def reap_until(driver: int, directory: Path) -> None:
 def run_inside(settings: argparse.Namespace, directory: Path) -> None:
     # These private copies would keep the mounts of other tests alive.
     for path, kind in mount_types().items():
-        if kind == "fuse.raftfs":
+        if kind in ("fuse.raftfs", "fuseblk.raftfs"):
             detach(path, abort=False)
     share_mounts(directory)
     driver = os.fork()

@@ -19,7 +19,7 @@ needs_fuse
 P=/run/test
 
 # The copies here would keep the mounts of other tests from ending.
-findmnt -lno TARGET -t fuse.raftfs | tac | xargs -rd '\n' umount -icln 2>/dev/null
+findmnt -lno TARGET -t fuse.raftfs,fuseblk.raftfs | tac | xargs -rd '\n' umount -icln 2>/dev/null
 
 own_devices() {
 	local name
@@ -27,6 +27,7 @@ own_devices() {
 	for name in null zero random urandom tty fuse; do
 		cp -a "/dev/$name" "$P/dev"
 	done
+	[ ! -e /dev/loop-control ] || cp -a /dev/loop-control "$P/dev"
 	chmod 666 "$P/dev/fuse"
 	cp -a /dev/fd /dev/stdin /dev/stdout /dev/stderr "$P/dev"
 	mount --bind "$P/dev" /dev
@@ -51,6 +52,8 @@ install_helpers() {
 	for name in mount.raftfs umount.fuse.raftfs; do
 		sed "s|@PREFIX@|$P|" "contrib/$name" >"$P/sbin/$name"
 	done
+	ln -s mount.raftfs "$P/sbin/mount.fuseblk.raftfs"
+	ln -s umount.fuse.raftfs "$P/sbin/umount.fuseblk.raftfs"
 	ln -s "$P/bin/raftfs" "$P/sbin/raftfs" # mount.fuse3 runs it
 	chmod -R a+rX "$P"
 	chmod 755 "$P"/sbin/*

@@ -163,7 +163,7 @@ clean_up() {
 	# shellcheck disable=SC2046 # a list of pids: writers and the like
 	kill -KILL $(jobs -rp) 2>/dev/null
 	for m in "${mounts[@]}"; do
-		umount -l "$m" 2>/dev/null
+		umount -lf "$m" 2>/dev/null # without -f, a frozen mount would be waited for
 	done
 	for n in $(seq 1 "$NODES"); do
 		ip netns del "$NS-n$n" 2>/dev/null

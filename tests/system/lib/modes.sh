@@ -107,7 +107,7 @@ check_sanitizers() {
 	local pid
 	in_mode asan tsan || return 0
 	for pid in $(mode_pids); do
-		! grep -qsx raftfs-watcher "/proc/$pid/comm" || continue
+		! grep -qsx 'raftfs-\(watcher\|syncer\)' "/proc/$pid/comm" || continue
 		kill -TERM "$pid" && kill -CONT "$pid" && wait_until 10 process_ended "$pid"
 	done
 	[ -e "$W/mode.mark" ] || return 0

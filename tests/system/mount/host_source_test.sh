@@ -22,9 +22,10 @@ mount --bind "$W/hosts" /etc/hosts && mount --bind "$W/resolv.conf" /etc/resolv.
 in_node 1 nft add rule inet cut input udp dport 53 drop || exit 2
 
 client() { in_node 2 timeout 60 "$@"; }
+# The source of a mount on a loop device cannot end with a slash.
 shows() { # file source configuration [options]
 	client mount -t raftfs -o "config=$3${4:+,$4}" "$2" "$m" &&
-		[ "$(findmnt -no SOURCE "$m")" = "$2" ] && [ "$(ls "$m")" = "$1" ] &&
+		[[ $(findmnt -no SOURCE "$m") = "${2%/}"?(/) ]] && [ "$(ls "$m")" = "$1" ] &&
 		client umount "$m"
 }
 fails_with() { # text source [options]
@@ -76,3 +77,8 @@ for type in raftfs fuse.raftfs; do
 		client mount -o remount,rw "$m" && touch "$m/file" && client umount "$m"
 	ok "fstab with the type $type: mount -a twice, remount, umount" $?
 done
+
+echo "n1,n2:/ $m raftfs config=$W/n1/raftfs.conf 0 0" >"$W/fstab"
+client mount -T "$W/fstab" -a && client mount -T "$W/fstab" -a 2>"$W/out" && [ ! -s "$W/out" ] &&
+	client mount -T "$W/fstab" "$m" 2>/dev/null && client umount n1,n2:/ && ! is_mounted "$m"
+ok "mount and umount know a source that ends with a slash" $?

@@ -67,9 +67,8 @@ def order(text: str) -> bool:
 def dies(pid: str, name: str, mountpoint: str) -> bool:
     """The copy stands for a thread that hangs; only Linux 6.1 lets one hang."""
     fds = f'/proc/{pid}/fd'
-    device = next(int(fd) for fd in sorted(os.listdir(fds), key=int)
-                  if os.path.realpath(f'{fds}/{fd}') == '/dev/fuse')
-    if ctypes.CDLL(None).syscall(PIDFD_GETFD, os.pidfd_open(int(pid)), device, 0) < 0:
+    devices = [int(fd) for fd in os.listdir(fds) if os.path.realpath(f'{fds}/{fd}') == '/dev/fuse']
+    if min(ctypes.CDLL(None).syscall(PIDFD_GETFD, os.pidfd_open(int(pid)), fd, 0) for fd in devices) < 0:
         return False
     os.kill(int(pid), signal.Signals['SIG' + name])
     signal.alarm(60)

@@ -144,6 +144,14 @@ user 'raftfs cluster up --nodes 1 --dir run --base-port 7300 >/dev/null
 	mkdir mnt; raftfs-mount -o commit=300,nodiratime run mnt
 	mkdir mnt/d; seq -f mnt/d/x%g 70 | xargs touch; echo one >mnt/d/1; echo two >mnt/d/2'
 ok "a user writes to the mount of their own cluster" $?
+# The files in /proc of a process that forbids core dumps belong to root.
+forbids_dumps() {
+	local pid
+	pid=$(pgrep -u 65534 -nf 'raftfs-mount -o commit=300,nodiratime run mnt') &&
+		[ "$(stat -c %u "/proc/$pid/status" "/proc/$(watcher_of "$pid")/status" | xargs)" = "0 0" ]
+}
+wait_until 10 forbids_dumps && user 'raftfs-mount --upgrade mnt' && wait_until 10 forbids_dumps
+ok "it and its watcher forbid core dumps, and the user can still upgrade it" $?
 refuses "only root" user 'raftfs-mount -o remount,ro run mnt' && user 'touch mnt/d/3'
 ok "but cannot remount" $?
 user 'umount mnt; raftfs -d run cat /d/2' | grep -qx two && ! is_mounted "$home/mnt"

@@ -24,7 +24,8 @@ def is_stopped(pid: int) -> bool:
 def main() -> None:
     pid, directory, fusectl = int(sys.argv[1]), Path(sys.argv[2]), Path(sys.argv[3])
     listings = [os.scandir(directory) for _ in range(EACH)]
-    waiting = fusectl / str(os.minor(directory.stat().st_dev)) / "waiting"
+    device = directory.stat().st_dev
+    waiting = fusectl / str(os.major(device) << 20 | os.minor(device)) / "waiting"
     until_s = time.monotonic() + LIMIT_S
     with ThreadPoolExecutor(2 * EACH) as pool:
         os.kill(pid, signal.SIGSTOP)

@@ -175,7 +175,7 @@ stop_with_host() {
 attach commit=300 && fill mounted && stop_with_host && has_all mounted
 ok "a node that stops lets its mount commit first" $?
 umount -i "$M"
-attach commit=300 && fill late && kill -STOP "$pid" && umount -ic "$M" &&
+attach commit=300 && fill late && kill -STOP "$pid" && umount -icf "$M" &&
 	kill -TERM "${supervisor_pid[1]}" &&
 	keeps_for 1 child_pid 1 storaged && kill -CONT "$pid" && stop_with_host &&
 	has_all late

@@ -48,7 +48,7 @@ start_host() { # N
 	mkdir "$W/n$1/ganesha"
 	# shellcheck disable=SC2016 # for the inner shell
 	"$ON" "$1" unshare --mount --pid --fork --mount-proc --kill-child sh -ec '
-		umount -acil -t fuse.raftfs # copies would keep other mounts alive
+		umount -acil -t fuse.raftfs,fuseblk.raftfs # copies would keep other mounts alive
 		mount -t tmpfs -o mode=755 run /run
 		mkdir /run/ganesha /run/rpcbind
 		cp "$1"/../etc/* /run
