@@ -46,9 +46,9 @@ request_sticky_uid(const DistributedFs__FileRequest *request)
 	return (uint32_t)request->cookie;
 }
 
-/* OP_WRITE and OP_WRITE_RANGES: whether the data comes from a memory mapping, so
- * that it may overdraw a quota. If base_version is not 0, the write fails with
- * CHANGED if another client has changed the file after that version. The
+/* OP_WRITE and OP_WRITE_RANGES: whether the data comes from a memory mapping,
+ * so that it may overdraw a quota. If base_version is not 0, the write fails
+ * with CHANGED if another client has changed the file after that version. The
  * previous release ignores these fields, but would refuse new ones. */
 static inline void request_set_mapped(DistributedFs__FileRequest *request,
 				      bool is_mapped, uint64_t base_version)

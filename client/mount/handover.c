@@ -17,6 +17,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/requests.h"
+#include "client/mount/ops/mappings.h"
 #include "client/mount/setup/upgrade.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -326,6 +327,8 @@ static void attempt_until_done(struct handover *handover, struct raftfs *fs,
 	bool is_over = false;
 
 	(void)refuse(target, "the mount or the cluster is too busy; try again");
+	if (!target->revives)
+		mappings_write_all(handover->mount);
 	while (!is_over && !handover->is_cancelled &&
 	       clock_raw_ns() < until_raw_ns) {
 		if (!target->revives && !commit(handover->mount, fs)) {

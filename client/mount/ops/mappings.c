@@ -136,3 +136,31 @@ bool mappings_write_back(struct mount *mount, struct file *file)
 	page_bases_dropped(bases, cached);
 	return true;
 }
+
+/* --- an upgrade --- */
+
+static void find_mappable(void *ctx, struct page_bases *bases)
+{
+	bool *is_mappable = ctx;
+
+	*is_mappable = bases->open_count > 0;
+}
+
+/* After a time-out the other files would take as long, so they are left. */
+void mappings_write_all(struct mount *mount)
+{
+	const struct page_cache_range all = {0, RAFTFS_FILE_BYTES_MAX};
+	uint64_t *inos;
+	const size_t count = files_list(&mount->files, &inos);
+
+	for (size_t i = 0; i < count; i++) {
+		bool is_mappable = false;
+
+		files_visit_bases(&mount->files, inos[i], find_mappable,
+				  &is_mappable);
+		if (is_mappable &&
+		    !page_cache_write_back(&mount->pages, inos[i], all))
+			break;
+	}
+	free(inos);
+}

@@ -19,4 +19,8 @@ void mappings_keep_limit(struct mount *mount, struct file *file);
  * Returns false if that takes too long. */
 RFS_MUST_USE bool mappings_write_back(struct mount *mount, struct file *file);
 
+/* Makes the kernel hand over the dirty pages of all mappings. An upgrade needs
+ * that, because the next program lacks the bases of those pages. */
+void mappings_write_all(struct mount *mount);
+
 #endif

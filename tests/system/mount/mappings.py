@@ -5,6 +5,7 @@ import mmap
 import os
 import signal
 import stat
+import subprocess
 import sys
 import threading
 
@@ -55,6 +56,18 @@ def holes(path, _other):
     copy = os.open(path + '.copy', os.O_RDWR | os.O_CREAT)
     assert os.copy_file_range(fd, copy, PAGE, 3 * MIB, 0) == PAGE
     assert os.pread(copy, 1, 0) == b'\3'
+
+
+def upgrade(path, other, *command):
+    """The command is started first, because a new process would close, and so flush, the file."""
+    waiting = subprocess.Popen(['sh', '-c', 'read x; "$@"', 'sh', *command], stdin=subprocess.PIPE)
+    fd, pages = mapped(path, b'.' * PAGE)
+    pages[0] = ord('a')
+    write_synced(other, b'b', 1)
+    waiting.communicate()
+    assert waiting.returncode == 0
+    os.fsync(fd)
+    assert content_of(other)[:3] == b'ab.'
 
 
 def bytes_of_one_page(path, other):

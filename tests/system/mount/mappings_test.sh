@@ -43,6 +43,8 @@ for m in plain fast far; do
 	ok "$m: RWF_APPEND appends, and RWF_NOAPPEND does not" $?
 	check $m set_gid
 	ok "$m: a change from outside the group takes the set-gid bit" $?
+	check $m upgrade nsenter -t $pid --net "$(readlink /proc/$pid/exe)" --upgrade "$W/$m"
+	ok "$m: a page that is dirty at an upgrade keeps another host's bytes" $?
 	check $m one_writer $pid
 	ok "$m: a file with one writer never fails" $?
 done
