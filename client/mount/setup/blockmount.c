@@ -63,7 +63,8 @@ static int move_up(int fd, int least)
 }
 
 /* Makes a mount that is in no mount table. `settings` has names and values in
- * turns, and ends with NULL. Returns the descriptor of its root, or -1. */
+ * turns, and ends with NULL; a flag has the value NULL. Returns the descriptor
+ * of its root, or -1. */
 static int mount_detached(const char *type, const char *const *settings)
 {
 	const int context = (int)syscall(SYS_fsopen, type, FSOPEN_CLOEXEC);
@@ -71,7 +72,9 @@ static int mount_detached(const char *type, const char *const *settings)
 	int root = -1;
 
 	for (; is_set && settings[0] != NULL; settings += 2)
-		is_set = syscall(SYS_fsconfig, context, FSCONFIG_SET_STRING,
+		is_set = syscall(SYS_fsconfig, context,
+				 settings[1] != NULL ? FSCONFIG_SET_STRING
+						     : FSCONFIG_SET_FLAG,
 				 settings[0], settings[1], 0) == 0;
 	if (is_set && syscall(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL,
 			      NULL, 0) == 0)
@@ -90,9 +93,10 @@ static bool mount_file(struct parts *parts)
 {
 	struct mountstate_sync *sync = &mountstate->head.sync;
 	char fd[16], bytes[16];
-	const char *const settings[] = {"fd",	    fd,	   "rootmode", "100000",
-					"user_id",  "0",   "group_id", "0",
-					"max_read", bytes, NULL};
+	const char *const settings[] = {
+		"fd",	       fd,	   "rootmode", "100000",   "user_id",
+		"0",	       "group_id", "0",	       "max_read", bytes,
+		"allow_other", NULL,	   NULL};
 
 	/* This reserves the device's number. */
 	parts->loop_fd = fcntl(parts->control_fd, F_DUPFD_CLOEXEC, FIRST_FD);

@@ -34,6 +34,11 @@
 #define PROTOCOL_MINOR 31 /* Linux 5.2 */
 #define LOOK_MS	       20
 
+/* sync(2) also wakes a flusher thread, and does not wait for it. That thread
+ * must end before the next page gets dirty, because a write that begins after
+ * the sync of a suspend meets a frozen syncer, and makes the suspend fail. */
+#define FLUSHER_US 20000u
+
 /* One sync writes several times. So a write that follows a time-out within
  * SAME_CALL_NS waits only AGAIN_NS. */
 #define SAME_CALL_NS NS_PER_SEC
@@ -132,6 +137,8 @@ static int sync_mount(struct syncer *syncer, uint64_t offset)
 {
 	struct mountstate_sync *shared = syncer->shared;
 
+	if (sync_page_is_needed())
+		usleep(FLUSHER_US);
 	sync_page_written(offset);
 	sync_page_dirty_if_needed();
 	if (mountstate->head.ownership.is_stopped || !commit(syncer) ||

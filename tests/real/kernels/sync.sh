@@ -19,8 +19,6 @@ start 1
 wait_until 60 serving && mount_tree "$W/n1/run/files.sock" "$W/reader" &&
 	mkdir "$W/guest" && ln -s "$B/kernels/$1/"{vmlinuz,initrd} "$W/guest" || exit
 
-# The guest's clock must keep pace with the node's.
-[ "${machine[1]}" != tcg ] || machine=(-accel tcg -cpu Westmere)
 qemu-system-x86_64() { in_node 2 timeout --foreground 1200 qemu-system-x86_64 "$@"; }
 
 missing() { python3 tests/system/mount/syncing.py check "$W/reader/$1"; }
@@ -40,7 +38,7 @@ for boot in "${@:2}"; do
 	run_boot "$boot"
 	case $boot in
 	cut)
-		[ -n "$(missing none-fast)" ] && [ -n "$(missing none-default)" ]
+		[ -e "$W/reader/none-fast/mapped" ] && [ -n "$(missing none-fast)" ] && [ -n "$(missing none-default)" ]
 		ok "control: without a call, changes are lost" $?
 		for name in {syncfs,sync}-{fast,default}; do
 			has_all "$name"

@@ -10,7 +10,7 @@ export PATH=/usr/sbin:/usr/bin RAFTFS_NOSUSPEND=1
 ok() { if [ "$2" = 0 ]; then echo "ok: $1"; else echo "not ok: $1"; fi; } # what status
 syncing() { python3 -S tests/system/mount/syncing.py "$@"; }
 attach() { # name options
-	mkdir -p "/guest-$1" && "$B/raftfs-mount" -o "session=10min,$2" "$W/far.conf" "/guest-$1" 9>/run/mark &&
+	mkdir -p "/guest-$1" && "$B/raftfs-mount" -o "_netdev,session=10min,$2" "$W/far.conf" "/guest-$1" 9>/run/mark &&
 		mkdir -p "/guest-$1/$1"
 }
 attach_both() { attach "$1-fast" fast,commit=300,timeout=5min && attach "$1-default" timeout=5min; } # call
@@ -22,15 +22,30 @@ network() { /run/busybox ip link set eth0 "$1" && { [ "$1" = down ] || /run/busy
 begin() {
 	uname -sr
 	/run/busybox ip addr add 10.0.2.15/24 dev eth0 && network up
-	# Only a call may write the pages back, however slow this machine is.
-	echo 0 >/proc/sys/vm/dirty_writeback_centisecs
+	# Only a call may write the pages back, however slow this machine is. With 0, the kernel
+	# would look at a device as soon as it gets dirty.
+	echo 360000 >/proc/sys/vm/dirty_writeback_centisecs
 }
 
-leave_unsent() { python3 -BS tests/system/lib/burst.py "$1" && echo unsent >"$1/file"; } # directory
+# A mapped page stays unsent, however slow this machine is.
+leave_unsent() { # directory
+	read -r _ < <(python3 -S -c 'import mmap, os, signal, sys
+fd = os.open(sys.argv[1], os.O_RDWR | os.O_CREAT)
+os.ftruncate(fd, 1)
+page = mmap.mmap(fd, 1)
+page[0] = 1
+print(flush=True)
+signal.pause()' "$1/file" 2>/dev/null)
+}
 
 # The processes of all mounts have this file open.
 mount_pids() { find /proc/[0-9]*/fd/9 -lname /run/mark 2>/dev/null | awk -F/ '{ print $3 }' | xargs; }
-killer() { echo "kill -STOP $(mount_pids); kill -KILL $(mount_pids)"; }
+# The first syncer of a mount may have ended meanwhile. A thread in a notification outlasts SIGKILL
+# until an abort; the open files keep the mounts in place.
+killer() {
+	echo "for signal in STOP KILL; do kill -\$signal $(mount_pids) 2>/dev/null || true; done"
+	echo "umount -icf $(findmnt -lno TARGET -t fuseblk.raftfs | xargs) 2>/dev/null || true"
+}
 
 cut() {
 	local call began took
@@ -39,7 +54,7 @@ cut() {
 		umount /guest-plain && eventually has_no_loop
 	ok "a mount has a loop device, and its unmount frees that" $?
 
-	unshare --mount --pid --fork --mount-proc "$B/raftfs-mount" "$W/far.conf" /guest-plain && eventually has_no_loop
+	unshare --mount --pid --fork --mount-proc "$B/raftfs-mount" -o _netdev "$W/far.conf" /guest-plain && eventually has_no_loop
 	ok "so does the death of its namespaces" $?
 
 	for call in none syncfs; do
@@ -81,6 +96,7 @@ under_systemd() {
 	local slice=/sys/fs/cgroup/user.slice
 	# The kernel syncs and freezes all tasks, but the devices stay on.
 	echo freezer >/sys/power/pm_test
+	echo 0 >/sys/module/suspend/parameters/pm_test_delay
 	attach suspend fast,commit=300,timeout=5min &&
 		syncing write none /guest-suspend/suspend -- sh -ec "/lib/systemd/systemd-sleep suspend; $(killer)"
 	ok "systemd suspends and resumes" $?
@@ -97,7 +113,7 @@ under_systemd() {
 	attach shutdown fast,commit=300,timeout=5min && syncing write none /guest-shutdown/shutdown -- true
 	ok "a mount has unsent changes at the shutdown" $?
 	mkdir /guest-stranded && setpriv --regid 4242 --clear-groups "$B/raftfs-mount" \
-		-o fast,commit=300,hard,timeout=20s "$W/far.conf" /guest-stranded && mkdir /guest-stranded/stranded &&
+		-o _netdev,fast,commit=300,hard,timeout=20s "$W/far.conf" /guest-stranded && mkdir /guest-stranded/stranded &&
 		leave_unsent /guest-stranded/stranded && nft 'add table ip t
 			add chain ip t c { type filter hook output priority 0; }
 			add rule ip t c meta skgid 4242 drop'

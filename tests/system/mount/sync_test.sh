@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # syncfs(2) commits a mount's changes, and never hangs (M14, M15). sync(2) would commit the mounts
-# of other tests, so only the guests of tests/real/kernels/power_cut.sh call it.
+# of other tests, so only the guests of tests/real/kernels/sync.sh call it.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -25,8 +25,9 @@ program() { in_node 2 timeout 200 "$B/raftfs-mount" "$@"; }
 server() { pgrep -nf "raftfs-mount -f .* $M\$"; }
 shown() { findmnt -no "$1" "$M"; }
 is_mounted() { grep -qF " $M " /proc/self/mountinfo; }
+# Root's group must not matter.
 attach() { # options
-	"$ON" 2 "$BESIDE" "$B/raftfs-mount" -f -o "$1" "$W/far.conf" "$M" 2>"$W/mount.log" &
+	"$ON" 2 "$BESIDE" setpriv --regid 4242 --clear-groups "$B/raftfs-mount" -f -o "$1" "$W/far.conf" "$M" 2>"$W/mount.log" &
 	disown
 	wait_until 20 is_mounted && ls "$M" >/dev/null && disk=/sys/dev/block/$(shown MAJ:MIN | tr -d ' ') &&
 		serial=$(cat "$disk/diskseq" 2>/dev/null || true)
@@ -40,11 +41,12 @@ end_session() {
 	rfs 1 sessions | awk -v path="$M" '{ for (i = 2; i <= NF; i++) if ($i == path) print $1 }' |
 		xargs -r "$BESIDE" "$B/raftfs" -s "$W/n1/run/files.sock" sessions end --force >/dev/null
 }
-# The files must be open until the mount is dead.
+# The files must be open until the mount is dead. A thread in a notification also needs the abort.
 survives() { # name
 	local pid
 	pid=$(server) && wait_until 10 watcher_of "$pid" >/dev/null && mkdir "$M/$1" &&
-		syncing write syncfs "$M/$1" -- sh -c "kill -STOP $pid; kill -KILL $(processes | xargs)" &&
+		syncing write syncfs "$M/$1" -- sh -c "kill -STOP $pid; kill -KILL $(processes | xargs)
+			umount -icf '$M' 2>/dev/null || true" &&
 		umount -l "$M" && end_session && syncing check "$W/reader/$1" >"$W/missing" && ! grep . "$W/missing"
 }
 

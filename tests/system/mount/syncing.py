@@ -1,4 +1,4 @@
-"""For sync_test.sh and the guests of tests/real/kernels/power_cut.sh.
+"""For sync_test.sh and the guests of tests/real/kernels/sync.sh.
 
     syncing.py syncfs FD              call it, and print its error
     syncing.py write CALL DIR... -- COMMAND...
