@@ -338,10 +338,13 @@ static void attempt_until_done(struct handover *handover, struct raftfs *fs,
 			return;
 		}
 		pthread_mutex_lock(&handover->notify->echoing);
-		is_over = target->revives
-				  ? attempt_revival(handover, fs, target)
-				  : attempt(handover, fs, target);
+		if (flock_mirrors_pause(&handover->mount->mirrors))
+			is_over =
+				target->revives
+					? attempt_revival(handover, fs, target)
+					: attempt(handover, fs, target);
 		requests_pause(0);
+		flock_mirrors_resume(&handover->mount->mirrors);
 		pthread_mutex_unlock(&handover->notify->echoing);
 		usleep(BETWEEN_US);
 	}

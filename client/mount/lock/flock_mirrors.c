@@ -128,14 +128,18 @@ static void *run(void *arg)
 				     is_taken ? INT64_MAX
 					      : clock_raw_ns() + PAUSE_MIN_NS);
 	}
+	(void)flock(fd, LOCK_UN);
+	table_remove(&mirrors->by_ino, mirror);
+	pthread_mutex_unlock(&mirrors->lock);
+	requests_end_lock_waits();
+	/* With the type fuseblk, older kernels wait for RELEASEDIR here. */
 	if (fd >= 0)
 		close(fd);
-	table_remove(&mirrors->by_ino, mirror);
+	pthread_mutex_lock(&mirrors->lock);
 	mirrors->count--;
 	pthread_cond_broadcast(&mirrors->changed);
 	pthread_mutex_unlock(&mirrors->lock);
 	free(mirror);
-	requests_end_lock_waits();
 	return NULL;
 }
 
@@ -160,9 +164,10 @@ static bool spawn(struct mirror *mirror)
 static struct mirror *add(struct flock_mirrors *mirrors, uint64_t ino,
 			  const struct asker *opener)
 {
-	struct mirror *mirror = mirrors->count < MIRRORS_MAX
-					? calloc(1, sizeof(*mirror))
-					: NULL;
+	struct mirror *mirror =
+		mirrors->count < MIRRORS_MAX && !mirrors->is_paused
+			? calloc(1, sizeof(*mirror))
+			: NULL;
 
 	if (mirror == NULL)
 		return NULL;
@@ -299,22 +304,38 @@ void flock_mirrors_init(struct flock_mirrors *mirrors, struct raftfs *fs,
 	worker_thread_init(&mirrors->tester, test_all, mirrors);
 }
 
-/* The unmount has ended the opens of the mirrors' threads. */
-void flock_mirrors_stop(struct flock_mirrors *mirrors)
+bool flock_mirrors_pause(struct flock_mirrors *mirrors)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + WAIT_NS;
 	struct mirror *mirror;
 
-	worker_thread_stop(&mirrors->tester);
 	pthread_mutex_lock(&mirrors->lock);
+	mirrors->is_paused = true;
 	table_for_each (&mirrors->by_ino, mirror)
 		want(mirror, FLOCK_NONE, INT64_MAX);
 	while (mirrors->count > 0 &&
 	       condwait_until(&mirrors->changed, &mirrors->lock, until_raw_ns))
 		continue;
-	if (mirrors->count == 0)
+	const bool are_gone = mirrors->count == 0;
+
+	if (are_gone)
 		table_fini(&mirrors->by_ino);
 	pthread_mutex_unlock(&mirrors->lock);
+	return are_gone;
+}
+
+void flock_mirrors_resume(struct flock_mirrors *mirrors)
+{
+	pthread_mutex_lock(&mirrors->lock);
+	mirrors->is_paused = false;
+	pthread_mutex_unlock(&mirrors->lock);
+}
+
+/* The unmount has ended the opens of the mirrors' threads. */
+void flock_mirrors_stop(struct flock_mirrors *mirrors)
+{
+	worker_thread_stop(&mirrors->tester);
+	(void)!flock_mirrors_pause(mirrors);
 }
 
 static bool has_mirror(struct flock_mirrors *mirrors, uint64_t ino)

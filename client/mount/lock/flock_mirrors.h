@@ -20,16 +20,23 @@ struct flock_mirrors {
 	struct inodes *inodes;
 	/* Asks the cluster from time to time whether the locks still exist. */
 	struct worker_thread tester;
-	_Atomic size_t count; /* of the mirrors in `by_ino` */
+	_Atomic size_t count; /* of the mirrors' threads */
 
 	pthread_mutex_t lock; /* protects the fields below, and all mirrors */
 	pthread_cond_t changed;
 	struct table by_ino;
+	bool is_paused;
 };
 
 void flock_mirrors_init(struct flock_mirrors *mirrors, struct raftfs *fs,
 			struct inodes *inodes);
 void flock_mirrors_stop(struct flock_mirrors *mirrors);
+
+/* Ends all mirrors, and makes none until flock_mirrors_resume(). Returns false
+ * if a thread of a mirror still exists. execve(2) would wait for that thread,
+ * and the thread for an answer of the mount. */
+RFS_MUST_USE bool flock_mirrors_pause(struct flock_mirrors *mirrors);
+void flock_mirrors_resume(struct flock_mirrors *mirrors);
 
 /* Call before the reply to OPENDIR, when the description has its record.
  * may_be_locked comes from the directory's attributes. Without it and without a
