@@ -11,6 +11,7 @@
 #include "client/mount/lease/gate.h"
 #include "client/lib/failure_text.h"
 #include "client/mount/lease/own.h"
+#include "client/mount/lock/regions.h"
 #include "client/mount/ops/next_session.h"
 #include "common/os/log.h"
 
@@ -165,6 +166,13 @@ enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs, uint64_t ino,
 	const enum rfs_err err = locks_confirm(&mount_of(req)->locks, fs, ino);
 
 	return err != RFS_ERR_OK ? err : mount_check(req, fi, LOSS_USE);
+}
+
+void mount_close(struct mount *mount, struct raftfs *fs, uint64_t ino,
+		 uint64_t handle)
+{
+	files_close_handle(&mount->files, fs, handle);
+	regions_closed(&mount->locks, ino);
 }
 
 enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs, uint64_t ino,

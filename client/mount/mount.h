@@ -180,6 +180,10 @@ RFS_MUST_USE enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs,
 					   uint64_t ino,
 					   const struct fuse_file_info *fi);
 
+/* Closes a description of a file. */
+void mount_close(struct mount *mount, struct raftfs *fs, uint64_t ino,
+		 uint64_t handle);
+
 /* Gets an inode's attributes: from the mount's own copy under a directory
  * delegation, from the cache, or from the cluster. They do not reflect
  * uncommitted data in the write cache. Returns STALE if the inode is gone. */

@@ -299,6 +299,7 @@ static void follow(struct watch *watch)
 						     .handle = watch->handle,
 						     .uid = watch->uid,
 						     .lock = lock,
+						     .waits = true,
 						     .answer = on_answer,
 						     .ctx = watch});
 	}

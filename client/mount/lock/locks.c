@@ -898,7 +898,7 @@ void locks_close(struct locks *locks, uint64_t ino,
 	pthread_mutex_unlock(&locks->lock);
 }
 
-/* --- locks that the kernel has granted by itself --- */
+/* --- locks that come without a request --- */
 
 struct locks_wait *locks_take(struct locks *locks,
 			      const struct locks_taker *taker)
@@ -906,7 +906,7 @@ struct locks_wait *locks_take(struct locks *locks,
 	struct request *request = new_request(
 		locks, &(struct lockfile_request){.op = LOCKFILE_TAKE,
 						  .lock = taker->lock,
-						  .blocks = true});
+						  .blocks = taker->waits});
 
 	request->asker.uid = taker->uid;
 	request->handle = taker->handle;
@@ -955,8 +955,11 @@ enum flock_mode locks_mode_of(struct locks *locks, uint64_t ino,
 
 	pthread_mutex_lock(&locks->lock);
 	const struct locks_entry *entry = find(locks, ino);
+	const struct locker *locker =
+		entry != NULL ? find_locker(entry, lock) : NULL;
 
-	if (entry != NULL)
+	/* Otherwise the saved lock is being released. */
+	if (locker != NULL && locker->was_granted)
 		saved_locks_read(&entry->saved, &table);
 	pthread_mutex_unlock(&locks->lock);
 	const struct lock *own = locktable_find_own(&table, lock, false);

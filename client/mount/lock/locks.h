@@ -161,20 +161,23 @@ bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum);
 void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
 	       uint64_t handle, const struct lockfile_request *asked);
 
-/* --- locks on directories, which come without a request (dir_flocks.h) --- */
+/* --- locks that come without a request: dir_flocks.h and regions.h --- */
 
 struct locks_taker {
 	uint64_t ino;
-	uint64_t handle; /* of the description that has the kernel's lock */
+	/* The description whose last close releases the lock; 0 if none does.
+	 */
+	uint64_t handle;
 	uid_t uid;
 	struct lock lock;
+	bool waits; /* while another has the lock */
 	/* Gets the result, on another thread and without a mutex. It is not
 	 * called after locks_stop(). */
 	void (*answer)(void *ctx, enum rfs_err err);
 	void *ctx;
 };
 
-/* Begins to wait for a lock. The result is valid until taker->answer() returns.
+/* Begins to take a lock. The result is valid until taker->answer() returns.
  * locks_cancel() makes the wait end with LOCKED, unless the lock comes first.
  */
 struct locks_wait;

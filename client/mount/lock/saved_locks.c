@@ -99,11 +99,37 @@ void saved_locks_move(struct saved_locks *saved, uint64_t session)
 	saved->file->session = session;
 }
 
+struct search {
+	const struct mountstate_lock *lock;
+	bool is_found;
+};
+
+static void match_description(void *ctx, struct mountstate_open *open)
+{
+	struct search *search = ctx;
+	const struct mountstate_lock *lock = search->lock;
+
+	search->is_found |=
+		open->ino == lock->ino &&
+		(open->is_dir ? (uint64_t)open->dir_opener == lock->owner
+			      : lock->handle == 0);
+}
+
+/* A lock ends with its description. The locks of dir_flocks.h and regions.h
+ * belong to several descriptions, and end with the last. */
+static bool is_open(const struct mountstate_lock *lock)
+{
+	struct search search = {lock, opens_find(lock->handle) != NULL};
+
+	if (!search.is_found)
+		opens_visit(match_description, &search);
+	return search.is_found;
+}
+
 bool saved_locks_adopt(struct saved_locks *saved,
 		       struct mountstate_lock *record, struct lock *lock)
 {
-	if (record->generation != saved->file->generation ||
-	    opens_find(record->handle) == NULL) {
+	if (record->generation != saved->file->generation || !is_open(record)) {
 		mountstate_give(MOUNTSTATE_LOCK, record);
 		return false;
 	}

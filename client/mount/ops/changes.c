@@ -464,6 +464,6 @@ void changes_serve(fuse_req_t req, struct change *change)
 	if (!arrived && err == RFS_ERR_OK && has_entry(kind))
 		inodes_forget(&mount->inodes, change->attr.ino, 1);
 	if (!arrived && is_opened)
-		files_close_handle(&mount->files, &fs, change->fi->fh);
+		mount_close(mount, &fs, change->attr.ino, change->fi->fh);
 	change->fs = NULL;
 }

@@ -5,11 +5,14 @@
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/fails.sh
 . tests/system/lib/fails.sh
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
 
 needs_fuse
 world 3
 start 1 2 3
-wait_until 60 serving
+wait_until 60 serving && wait_until 60 status_says 1 'cluster version 33'
+ok "the cluster has the version that checks the bit" $?
 # The first kernel keeps its lookups, so each removal there meets the race.
 mount_tree "$W/n1/run/files.sock" "$W/m1" attr_timeout=10min && mount_tree "$W/n2/run/files.sock" "$W/m2" &&
 	mkdir -m 1777 "$W/m2/tmp" && cd "$W/m1/tmp"
@@ -20,8 +23,6 @@ is_refused() { # name, command...
 	as_user touch "$1" own && stat "$1" >/dev/null && replace "$1" &&
 		fails_as 1 'not permitted' as_user "${@:2}" && grep -qx theirs "$W/m2/tmp/$1"
 }
-# A new cluster checks the bit once its version has risen.
-wait_until 30 status_says 1 healthy
 
 is_refused removed unlink removed
 ok "a user cannot remove the file that has replaced its own" $?

@@ -158,10 +158,25 @@ def a_daemon_keeps_the_lock_of_its_parent(here, there):
     return is_kept and soon(lambda: can_lock(there))
 
 
+def an_upgrade_keeps_a_waiter_out(here, there):
+    first = holder(there)
+    second = opener(here)
+    assert second.waits(lock, EX)
+    program = os.readlink(f"/proc/{sys.argv[3]}/exe")
+    subprocess.run(["nsenter", "-t", sys.argv[3], "--net", program, "--upgrade", sys.argv[1]], check=True,
+                   stdout=sys.stderr)
+    assert second.result() == 0
+    waits = second.waits(make, f"{here}/late")
+    assert first(close_dir) == 0
+    return waits and second.result() == 0
+
+
 def a_lock_outlives_a_crash_of_its_mount(here, there):
     first = holder(here)
+    Program(f"{here}/__db.001")
     os.kill(int(sys.argv[3]), signal.SIGKILL)
-    is_kept = first(make, f"{here}/after") == 0 and not can_lock(there)
+    is_kept = (first(make, f"{here}/after") == 0 and not can_lock(there)
+               and Program("/dev/null")(open_dir, f"{there}/__db.001", os.O_RDWR) == errno.ENOLCK)
     assert first(lock, UN) == 0
     return is_kept and soon(lambda: can_lock(there))
 
@@ -170,7 +185,7 @@ SCENES = [jobs_take_turns, the_kernel_refuses_what_another_host_has, shared_lock
           a_waiter_gets_the_lock_and_the_data_after_an_unlock, a_lock_without_a_request_reaches_the_cluster,
           a_lock_that_the_kernel_grants_waits_at_the_next_request, a_killed_waiter_leaves_nothing,
           a_program_that_has_walked_a_tree_locks_too, a_cleaner_that_locks_and_lists_waits_for_a_job,
-          a_daemon_keeps_the_lock_of_its_parent, a_lock_outlives_a_crash_of_its_mount]
+          a_daemon_keeps_the_lock_of_its_parent, an_upgrade_keeps_a_waiter_out, a_lock_outlives_a_crash_of_its_mount]
 
 if __name__ == "__main__":
     for scene in SCENES:

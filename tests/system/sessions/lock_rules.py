@@ -147,6 +147,27 @@ def wal_mode(here, there):
             soon(lambda: b(sql, there, "select count(*) from rows") == [(3,)]))
 
 
+def open_and_close(_, path, flags):
+    os.close(os.open(path, flags))
+
+
+def berkeley_db(here, there):
+    a, beside, b = Program(here), Program(here), Program("/dev/null")
+    verdict("a second mount cannot open the region of a Berkeley DB, except for reading",
+            [b(open_and_close, there, flags) for flags in (os.O_RDWR, os.O_RDWR | os.O_CREAT, os.O_RDONLY)]
+            == [errno.ENOLCK, errno.ENOLCK, 0])
+    assert beside(os.close) == 0 and a(add_one_to_page) == 0
+    verdict("that lasts while one program has it open", b(open_and_close, there, os.O_RDWR) == errno.ENOLCK)
+    a.process.kill()
+    verdict("then the second mount gets the region, with its last changes",
+            soon(lambda: b(open_and_close, there, os.O_RDWR) == 0) and Program(there)(os.read, 1) == b"\1")
+
+
+def add_one_to_page(fd):
+    os.ftruncate(fd, mmap.PAGESIZE)
+    add_one(fd)
+
+
 def other_files_are_no_index(here, there):
     a, b = Program(here), Program(there)
     a(os.write, bytes(200))
@@ -163,6 +184,7 @@ def main(local, here, there):
             end_programs()
     other_files_are_no_index(f"{here}/plain", f"{there}/plain")
     wal_mode(f"{here}/wal.db", f"{there}/wal.db")
+    berkeley_db(f"{here}/__db.001", f"{there}/__db.001")
     end_programs()
 
 
