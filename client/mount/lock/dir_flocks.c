@@ -61,6 +61,7 @@ struct watch {
 	int64_t due_raw_ns;
 
 	enum flock_mode in_kernel;
+	struct table_link in_exclusive; /* if it is in flocks->exclusive */
 	enum flock_mode in_cluster;
 	/* The cluster may have a lock or a request that in_cluster lacks. */
 	bool may_have_lock;
@@ -169,8 +170,22 @@ static void set_urgent(struct watch *watch, bool is_urgent)
 	watch->is_urgent = is_urgent;
 }
 
+static void set_in_kernel(struct watch *watch, enum flock_mode mode)
+{
+	struct table *exclusive = &watch->flocks->exclusive;
+	const struct watch *first = table_find(exclusive, watch->key.ino);
+
+	watch->in_kernel = mode;
+	if (mode == FLOCK_EXCLUSIVE && first == NULL)
+		CHECK(table_add(exclusive, watch, &watch->in_exclusive,
+				&watch->key.ino));
+	else if (mode != FLOCK_EXCLUSIVE && first == watch)
+		table_remove(exclusive, watch);
+}
+
 static void remove_watch(struct watch *watch)
 {
+	set_in_kernel(watch, FLOCK_NONE);
 	set_urgent(watch, false);
 	leave_viewer(watch);
 	table_remove(&watch->flocks->watches, watch);
@@ -242,21 +257,44 @@ static bool read_fds(struct watch *watch, enum flock_mode *strongest)
 	return true;
 }
 
+/* Returns false if no descriptor shows the mode. */
+static bool read_mode(struct watch *watch, enum flock_mode *mode)
+{
+	if (!watch->has_all_fds || !read_fds(watch, mode)) {
+		watch->has_all_fds = false;
+		if (!scan(watch->flocks, watch->viewer) ||
+		    !read_fds(watch, mode))
+			return false;
+	}
+	return watch->fd_count > 0;
+}
+
+/* A directory has one exclusive lock at most. If two watches see it, the later
+ * one sees an inherited descriptor, and must not wait for the earlier one. */
+static bool is_inherited(const struct watch *watch)
+{
+	struct watch *first =
+		table_find(&watch->flocks->exclusive, watch->key.ino);
+	enum flock_mode mode;
+
+	return first != NULL && first != watch && read_mode(first, &mode) &&
+	       mode == FLOCK_EXCLUSIVE;
+}
+
 /* Updates watch->in_kernel. Without a descriptor the last value stays, because
  * a child may have the description. */
 static void look(struct watch *watch)
 {
+	const enum flock_mode before = watch->in_kernel;
 	enum flock_mode mode;
 
-	if (!watch->has_all_fds || !read_fds(watch, &mode)) {
-		watch->has_all_fds = false;
-		if (!scan(watch->flocks, watch->viewer) ||
-		    !read_fds(watch, &mode))
-			return;
-	}
-	if (watch->fd_count == 0 || mode == watch->in_kernel)
+	if (!read_mode(watch, &mode))
 		return;
-	watch->in_kernel = mode;
+	if (mode == FLOCK_EXCLUSIVE && is_inherited(watch))
+		mode = FLOCK_NONE;
+	set_in_kernel(watch, mode);
+	if (mode == before)
+		return;
 	watch->refusal = RFS_ERR_OK;
 	habit_of(watch->flocks, process_of(watch))->has_locked = true;
 	note_change(watch);
@@ -463,6 +501,7 @@ void dir_flocks_fini(struct dir_flocks *flocks)
 		remove_watch(watch);
 	table_fini(&flocks->watches);
 	table_fini(&flocks->viewers);
+	table_fini(&flocks->exclusive);
 	flock_probe_fini(&flocks->probe);
 }
 
@@ -532,7 +571,7 @@ void dir_flocks_closed(struct dir_flocks *flocks,
 	CHECK(watch != NULL && watch->open_count > 0);
 	watch->unlisted_count -= !is_listed;
 	if (--watch->open_count == 0)
-		watch->in_kernel = FLOCK_NONE;
+		set_in_kernel(watch, FLOCK_NONE);
 	else if (watch->in_kernel != FLOCK_NONE)
 		look(watch);
 	follow(watch);
@@ -552,8 +591,9 @@ void dir_flocks_resume(struct dir_flocks *flocks)
 		const struct lock lock = lock_of(watch);
 
 		watch->uid = caller_user(open->dir_opener);
-		watch->in_kernel = watch->in_cluster =
+		watch->in_cluster =
 			locks_mode_of(flocks->locks, open->ino, &lock);
+		set_in_kernel(watch, watch->in_cluster);
 		watch->may_have_lock = watch->in_cluster != FLOCK_NONE;
 	}
 	pthread_mutex_unlock(&flocks->lock);

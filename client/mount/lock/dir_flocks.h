@@ -46,7 +46,9 @@ struct dir_flocks {
 	pthread_mutex_t lock; /* protects the fields below */
 	struct table watches; /* by process and directory */
 	struct table viewers; /* the watches of each process */
-	int64_t turn_raw_ns;  /* when the thread next looks at watches */
+	/* By directory, the first watch that has seen its exclusive lock. */
+	struct table exclusive;
+	int64_t turn_raw_ns; /* when the thread next looks at watches */
 	struct flock_probe probe;
 	struct dir_flocks_habit habits[DIR_FLOCKS_HABITS];
 };

@@ -79,6 +79,15 @@ def jobs_take_turns(here, there):
     return [one.wait() for one in loops] == [0] * 4 and int(Path(f"{there}/n").read_text()) == 4 * JOBS
 
 
+def children_of_a_holder_list_its_directory(here, there):
+    """Each child has the holder's descriptor besides its own."""
+    scripts = ['flock "$0" ls "$0"', 'flock "$0" find "$0"', 'exec 9<"$0"; flock 9; ls "$0"; true',
+               'exec 9<"$0"; flock 9; ls "$0"; (sleep 0.1; ls "$0") &']
+    Path(f"{here}/file").touch()
+    outputs = [subprocess.check_output(["sh", "-c", script, here], timeout=60) for script in scripts]
+    return [output.count(b"file") for output in outputs] == [1, 1, 1, 2] and soon(lambda: can_lock(there))
+
+
 def the_kernel_refuses_what_another_host_has(here, there):
     os.listdir(there)
     first = holder(here)
@@ -181,7 +190,8 @@ def a_lock_outlives_a_crash_of_its_mount(here, there):
     return is_kept and soon(lambda: can_lock(there))
 
 
-SCENES = [jobs_take_turns, the_kernel_refuses_what_another_host_has, shared_locks_admit_each_other,
+SCENES = [jobs_take_turns, children_of_a_holder_list_its_directory,
+          the_kernel_refuses_what_another_host_has, shared_locks_admit_each_other,
           a_waiter_gets_the_lock_and_the_data_after_an_unlock, a_lock_without_a_request_reaches_the_cluster,
           a_lock_that_the_kernel_grants_waits_at_the_next_request, a_killed_waiter_leaves_nothing,
           a_program_that_has_walked_a_tree_locks_too, a_cleaner_that_locks_and_lists_waits_for_a_job,
