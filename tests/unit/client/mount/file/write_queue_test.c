@@ -11,6 +11,7 @@
 
 #include "client/lib/succession.h"
 #include "client/mount/file/files.h"
+#include "proto/request_fields.h"
 #include "tests/unit/client/fake_tree.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -74,8 +75,8 @@ static void apply(const DistributedFs__FileRequest *request,
 	else if (request->op == OP(WRITE) &&
 		 request->flags == DISTRIBUTED_FS__WRITE_FLAG__WRITE_LOST)
 		node.mark_count++;
-	else if (request->base_version != 0 &&
-		 request->base_version != node.version)
+	else if (request_base_version(request) != 0 &&
+		 request_base_version(request) != node.version)
 		reply->err = RFS_ERR_CHANGED;
 	else if ((node.is_quota_full && !request->accepted) ||
 		 (node.refused_offset != 0 &&
