@@ -491,6 +491,38 @@ bool caller_has_open(pid_t process, dev_t device, ino_t ino)
 	return has;
 }
 
+/* A line is like "7f00-7f40 rw-s 00000000 00:2d 4711   /mnt/file". */
+void caller_visit_mappings(pid_t process, dev_t device,
+			   void (*visit)(void *ctx,
+					 struct caller_mapping mapping),
+			   void *ctx)
+{
+	char path[32], field[24], *line = NULL;
+	size_t room = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/maps", (int)process);
+	FILE *maps = fopen(path, "re");
+
+	if (maps == NULL)
+		return;
+	const size_t field_bytes =
+		(size_t)snprintf(field, sizeof(field), " %02x:%02x ",
+				 major(device), minor(device));
+
+	while (getline(&line, &room, maps) > 0) {
+		const char *rights = line + strcspn(line, " ");
+		const char *rest = strchrnul(rights + strlen(" rw-s "), ' ');
+
+		if (rights[4] == 's' && strncmp(rest, field, field_bytes) == 0)
+			visit(ctx, (struct caller_mapping){
+					   .ino = strtoull(rest + field_bytes,
+							   NULL, 10),
+					   .is_writable = rights[2] == 'w'});
+	}
+	free(line);
+	fclose(maps);
+}
+
 uint32_t caller_now_sec(void)
 {
 	struct timespec now;

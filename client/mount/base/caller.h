@@ -94,6 +94,18 @@ bool caller_is_kubelet(pid_t thread);
  * request to any file system. */
 bool caller_has_open(pid_t process, dev_t device, ino_t ino);
 
+struct caller_mapping {
+	uint64_t ino;
+	bool is_writable;
+};
+
+/* Calls visit() for each shared mapping that the process has of a file on this
+ * device. */
+void caller_visit_mappings(pid_t process, dev_t device,
+			   void (*visit)(void *ctx,
+					 struct caller_mapping mapping),
+			   void *ctx);
+
 /* A coarse clock that all processes of this host share. Never 0. */
 uint32_t caller_now_sec(void);
 

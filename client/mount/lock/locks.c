@@ -46,7 +46,8 @@ struct request {
 	struct asker asker;
 	uint64_t handle;
 	uint32_t begun_sec;
-	bool *served; /* of a close that still waits; under locks->lock */
+	bool is_newcomer; /* see locks.reply_granted */
+	bool *served;	  /* of a close that still waits; under locks->lock */
 	/* These two are set for a request of locks_take(). */
 	void (*answer)(void *ctx, enum rfs_err err);
 	void *ctx;
@@ -74,6 +75,7 @@ struct locks_entry {
 	pthread_cond_t woken;
 	struct lockfile file;
 	struct saved_locks saved;
+	struct lock_takers takers;
 	uint32_t note_sum; /* of locks_note_is_new(); 0: none since a command */
 };
 
@@ -361,10 +363,13 @@ static bool is_granted(const struct request *request)
 }
 
 /* An owner's locks of one file have one age, that of the first. */
-static void record_grant(const struct request *request)
+static void record_grant(struct request *request)
 {
+	const struct lock *lock = &request->base.lock;
 	struct locker *locker = note_locker(request);
 
+	request->is_newcomer = lock_takers_add(
+		&request->entry->takers, (pid_t)lock->pid, lock->exclusive);
 	locker->was_granted = true;
 	locker->saved.uid = request->asker.uid;
 	if (locker->saved.since_sec == 0)
@@ -392,7 +397,7 @@ static void end_granting(struct locks_entry *entry)
 }
 
 /* Under locks->lock, when the request has ended. */
-static void record(const struct request *request)
+static void record(struct request *request)
 {
 	if (is_granted(request))
 		record_grant(request);
@@ -416,7 +421,9 @@ static void answer(struct request *request, uint64_t ino)
 	if (req != NULL && base->blocks)
 		fuse_req_interrupt_func(req, NULL, NULL);
 	if (req != NULL && is_granted(request))
-		request->locks->reply_granted(req, ino);
+		request->locks->reply_granted(
+			req, ino,
+			request->is_newcomer ? (pid_t)base->lock.pid : 0);
 	else if (req != NULL && base->op == LOCKFILE_TEST && !base->err)
 		reply_found(req, base);
 	else if (req != NULL)
@@ -584,6 +591,18 @@ static void run_call(struct locks_entry *entry, struct request *request)
 		request->base.timeout_ns = 0;
 }
 
+/* Without locks->lock. */
+static void write_data(struct locks_entry *entry)
+{
+	struct locks *locks = entry->locks;
+
+	pthread_mutex_lock(&locks->lock);
+	const struct lock_takers takers = entry->takers;
+
+	pthread_mutex_unlock(&locks->lock);
+	locks->writer.write(locks->writer.ctx, entry->file.ino, &takers);
+}
+
 /* The file may be waiting while locks_reclaim_file() reads its locks. It must
  * not add one in the ended session afterwards. */
 static void meet_slow_need(struct locks_entry *entry, enum lockfile_need need,
@@ -596,7 +615,7 @@ static void meet_slow_need(struct locks_entry *entry, enum lockfile_need need,
 	end_granting(entry);
 	pthread_mutex_unlock(&locks->lock);
 	if (need == LOCKFILE_NEEDS_WRITE) {
-		locks->writer.write(locks->writer.ctx, file->ino);
+		write_data(entry);
 		return;
 	}
 	run_call(entry, request);
@@ -605,6 +624,7 @@ static void meet_slow_need(struct locks_entry *entry, enum lockfile_need need,
 	    file->call.session <= entry->superseded)
 		file->call.err = RFS_ERR_NO_SESSION;
 	entry->may_grant = true;
+	lock_takers_outdate(&entry->takers);
 	pthread_mutex_unlock(&locks->lock);
 }
 
@@ -703,7 +723,7 @@ static void make_round(struct locks_entry *entry)
 	entry->is_in_round = true;
 	pthread_mutex_unlock(&locks->lock);
 	if (entry->may_have_released)
-		locks->writer.write(locks->writer.ctx, entry->file.ino);
+		write_data(entry);
 	entry->may_have_released = false;
 	interrupt_if_stopped(entry);
 	lockfile_begin_round(&entry->file);

@@ -23,12 +23,14 @@
 #include "client/mount/base/recall_listener.h"
 #include "client/mount/lock/file_note.h"
 #include "client/mount/lock/flock_probe.h"
+#include "client/mount/lock/lock_takers.h"
 #include "common/table.h"
 
 /* write() commits all data that was written to the file, also through mappings.
  * It waits for WRITE requests, so no FUSE worker may call it. */
 struct locks_writer {
-	void (*write)(void *ctx, uint64_t ino);
+	void (*write)(void *ctx, uint64_t ino,
+		      const struct lock_takers *takers);
 	/* Returns true if write() must be called before any lock is released,
 	 * because the mount has unsent changes (F51). Called without
 	 * locks.lock. */
@@ -54,8 +56,9 @@ struct locks {
 	struct locks_holders holders;
 	struct locks_writer writer;
 	/* Answers a request that has got its lock. It must not wait for other
-	 * FUSE requests. */
-	void (*reply_granted)(fuse_req_t req, uint64_t ino);
+	 * FUSE requests. `newcomer` is its process if another host may have had
+	 * the lock since that process last had it; otherwise 0. */
+	void (*reply_granted)(fuse_req_t req, uint64_t ino, pid_t newcomer);
 
 	/* Protects the fields below. It is not held during calls to the
 	 * node. */

@@ -10,14 +10,40 @@
 
 /* --- pages --- */
 
+static void visit_mappings(struct mount *mount, pid_t process,
+			   void (*visit)(void *ctx,
+					 struct caller_mapping mapping),
+			   void *ctx)
+{
+	if (process != 0 && mount->files.count > 0)
+		caller_visit_mappings(process, mountstate->head.device, visit,
+				      ctx);
+}
+
+static void commit_mapping(void *ctx, struct caller_mapping mapping)
+{
+	struct mount *mount = ctx;
+
+	if (!mapping.is_writable)
+		return;
+	data_forget_pages(mount, mapping.ino);
+	while (files_show(&mount->files, mount->fs, mapping.ino) != RFS_ERR_OK)
+		continue;
+}
+
 /* FUSE has one way to have dirty pages written: to drop them. A file that is
  * not open is not mapped. The lock stays until the data is committed or lost,
  * also data in other files that was written under a lock (F21) or that a
  * program has left (F33), and with -o commit everything else (F51). */
-static void write_mapped(void *ctx, uint64_t ino)
+static void write_mapped(void *ctx, uint64_t ino,
+			 const struct lock_takers *takers)
 {
 	struct mount *mount = ctx;
 
+	for (size_t i = 0; i < LOCK_TAKERS_MAX; i++)
+		if (takers->slots[i].was_exclusive)
+			visit_mappings(mount, takers->slots[i].process,
+				       commit_mapping, mount);
 	if (files_is_open(&mount->files, ino))
 		data_forget_pages(mount, ino);
 	while (files_show(&mount->files, mount->fs, ino) != RFS_ERR_OK ||
@@ -34,45 +60,80 @@ static bool has_unsent(void *ctx)
 	return deleg_has_unsent(&mount->deleg);
 }
 
+/* A granted request whose reply waits until old pages are dropped. */
 struct grant {
 	fuse_req_t req;
+	uint64_t ino;
+	_Atomic unsigned int user_count;
+};
+
+struct refresh {
+	struct grant *grant;
 	uint64_t ino;
 	uint64_t version; /* of the file after the lock was granted */
 };
 
-static void reply_refreshed(void *ctx)
+static void release_grant(struct grant *grant)
 {
-	struct grant *grant = ctx;
-	struct mount *mount = fuse_req_userdata(grant->req);
-
-	if (grant->version != PAGE_CACHE_VERSION_UNKNOWN)
-		(void)files_saw(&mount->files, grant->ino, grant->version);
+	if (--grant->user_count > 0)
+		return;
 	fuse_reply_err(grant->req, 0);
 	free(grant);
 }
 
-/* A mapping asks for nothing before it is read, so old pages must be gone when
- * the program has the lock (F21). Changes through this mount do not count: a
- * drop writes dirty pages, so each lock would cause the next drop. */
-static void reply_granted(fuse_req_t req, uint64_t ino)
+static void on_refreshed(void *ctx)
 {
-	struct mount *mount = fuse_req_userdata(req);
-	struct raftfs fs = mount_fs(req);
+	struct refresh *refresh = ctx;
+	struct mount *mount = fuse_req_userdata(refresh->grant->req);
+
+	if (refresh->version != PAGE_CACHE_VERSION_UNKNOWN)
+		(void)files_saw(&mount->files, refresh->ino, refresh->version);
+	release_grant(refresh->grant);
+	free(refresh);
+}
+
+/* Changes through this mount do not count: a drop writes dirty pages, so each
+ * lock would cause the next drop. */
+static void refresh_file(struct grant *grant, uint64_t ino)
+{
+	struct mount *mount = fuse_req_userdata(grant->req);
+	struct raftfs fs = mount_fs(grant->req);
 	struct raftfs_attr attr;
 
 	if (mount_getattr(mount, &fs, ino, &attr) != RFS_ERR_OK)
 		attr = (struct raftfs_attr){
 			.ino = ino, .version = PAGE_CACHE_VERSION_UNKNOWN};
-	if (files_has_seen(&mount->files, ino, attr.version)) {
-		fuse_reply_err(req, 0);
+	if (files_has_seen(&mount->files, ino, attr.version))
 		return;
-	}
+	struct refresh *refresh = malloc(sizeof(*refresh));
+
+	CHECK(refresh != NULL);
+	*refresh = (struct refresh){grant, ino, attr.version};
+	grant->user_count++;
+	CHECK(page_cache_refresh(&mount->pages, page_cache_goal_of(&attr),
+				 on_refreshed, refresh));
+}
+
+static void refresh_mapping(void *ctx, struct caller_mapping mapping)
+{
+	struct grant *grant = ctx;
+
+	if (mapping.ino != grant->ino && !pastino_is(mapping.ino))
+		refresh_file(grant, mapping.ino);
+}
+
+/* A mapping asks for nothing before it is read, so old pages must be gone when
+ * the program has the lock (F21). */
+static void reply_granted(fuse_req_t req, uint64_t ino, pid_t newcomer)
+{
 	struct grant *grant = malloc(sizeof(*grant));
 
 	CHECK(grant != NULL);
-	*grant = (struct grant){req, ino, attr.version};
-	CHECK(page_cache_refresh(&mount->pages, page_cache_goal_of(&attr),
-				 reply_refreshed, grant));
+	*grant = (struct grant){.req = req, .ino = ino, .user_count = 1};
+	refresh_file(grant, ino);
+	visit_mappings(fuse_req_userdata(req), newcomer, refresh_mapping,
+		       grant);
+	release_grant(grant);
 }
 
 static struct holder *add_holder(void *ctx, const struct lock *lock,

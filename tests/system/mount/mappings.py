@@ -1,6 +1,7 @@
 """The checks of mappings_test.sh: `mappings.py CHECK FILE FILE [PID]`, with one file's paths on two mounts."""
 import contextlib
 import errno
+import fcntl
 import mmap
 import os
 import signal
@@ -87,6 +88,33 @@ def one_byte(path, other):
     assert sync_fails(fd)
     assert content_of(other)[:2] == b'w.'
     os.listdir(os.path.dirname(path))
+
+
+def lost_to_a_conflict(path, other):
+    fd, pages = mapped(path, size=2 * MIB)
+    pages[:] = b'm' * 2 * MIB
+    write_synced(other, b'w', 0)
+    assert sync_fails(fd)
+    try:
+        assert 0 not in content_of(other)
+    except OSError as error:
+        assert error.errno == errno.EIO
+
+
+def lock_file(path, other):
+    """Two hosts count in a mapping, and the lock is on another file."""
+    sides = [(mapped(name, size=PAGE)[1], os.open(name + '.lock', os.O_RDWR | os.O_CREAT)) for name in (path, other)]
+    for take in fcntl.flock, fcntl.lockf:
+        first = sides[0][0][0]
+        for turn in range(20):
+            pages, lock = sides[turn % 2]
+            take(lock, fcntl.LOCK_EX)
+            assert pages[0] == first + turn
+            pages[0] += 1
+            take(lock, fcntl.LOCK_UN)
+        take(sides[0][1], fcntl.LOCK_SH)
+        assert sides[0][0][0] == first + 20
+        take(sides[0][1], fcntl.LOCK_UN)
 
 
 def truncation(path, other):

@@ -33,6 +33,10 @@ for m in plain fast far; do
 	ok "$m: a mapping keeps another host's bytes in its page" $?
 	check $m one_byte
 	ok "$m: the later writer of one byte gets an error" $?
+	check $m lost_to_a_conflict
+	ok "$m: no reader gets zeros for the pages that a conflict has cost" $?
+	check $m lock_file
+	ok "$m: a lock on another file orders two mappings" $?
 	check $m truncation
 	ok "$m: a mapping does not undo another host's truncation" $?
 	check $m large_file
