@@ -142,7 +142,9 @@ static enum rfs_err prepare_setattr(struct change *change)
 {
 	const uint32_t mask = change->command.set_mask;
 
-	if (!(mask & (RAFTFS_SET_SIZE | RAFTFS_SET_UID | RAFTFS_SET_GID)))
+	/* A chown(2) that names neither user nor group has an empty mask. */
+	if (mask != 0 &&
+	    !(mask & (RAFTFS_SET_SIZE | RAFTFS_SET_UID | RAFTFS_SET_GID)))
 		return RFS_ERR_OK;
 	/* Only the kernel combines these, to remove the set-uid bit. */
 	if ((mask & RAFTFS_SET_MODE) && set_gid_must_go(change))

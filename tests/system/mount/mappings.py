@@ -224,7 +224,8 @@ def set_gid(path, other):
     actions = [on(0, lambda fd: os.write(fd, b'x')), on(os.O_APPEND, lambda fd: os.write(fd, b'x')),
                on(os.O_TRUNC, id), on(0, lambda fd: os.ftruncate(fd, 3)),
                on(0, lambda fd: os.posix_fallocate(fd, 0, 100)),
-               on(0, lambda fd: os.copy_file_range(fd, fd, 2, 0, 10)), lambda: os.chown(path, -1, 1001)]
+               on(0, lambda fd: os.copy_file_range(fd, fd, 2, 0, 10)), lambda: os.chown(path, -1, 1001),
+               lambda: os.chown(path, -1, -1)]
     for i, action in enumerate(actions):
         for groups, mode, left in ([], 0o2666, 0), ([], 0o6666, 0), ([77], 0o2666, 0o2000), ([77], 0o2676, 0):
             with open(path, 'wb') as file:
