@@ -379,7 +379,7 @@ static void mapped_pages_are_merged_after_a_refusal(void **state)
 	assert_file("OnE", false);
 	WRITE("Onx", .is_mapped = true);
 	assert_file("OnE", true);
-	assert_int_equal(node.mark_count, 0);
+	assert_int_equal(node.mark_count, 1);
 }
 
 /* --- crashes --- */
