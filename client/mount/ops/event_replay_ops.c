@@ -108,7 +108,7 @@ static void reply_stand_in(fuse_req_t req, uint64_t ino, uint32_t mode)
 {
 	const struct raftfs_attr attr = made_up(ino, mode);
 
-	reply_entry(req, 0, &attr);
+	reply_entry(req, 0, NULL, &attr);
 }
 
 /* A directory that was moved out of the mount may come back. After rmdir(2) the
@@ -144,7 +144,7 @@ static void reply_old_name(fuse_req_t req, uint64_t dir, const char *name)
 	enum rfs_err err = ino ? attr_for(req, ino, &attr) : RFS_ERR_NOENT;
 
 	if (err == RFS_ERR_OK)
-		reply_entry(req, dir, &attr);
+		reply_entry(req, dir, NULL, &attr);
 	else
 		mount_reply(req, "inotify", dir, err);
 }

@@ -65,7 +65,7 @@ bool exports_lookup(fuse_req_t req, fuse_ino_t ino, const char *name)
 	if (err == RFS_ERR_OK && is_self && subdir_node_id(ino) != ino)
 		err = RFS_ERR_STALE;
 	if (err == RFS_ERR_OK)
-		reply_entry(req, 0, &attr);
+		reply_entry(req, 0, NULL, &attr);
 	else
 		mount_reply(req, "file handle", ino, orphans_look_again(err));
 	return true;

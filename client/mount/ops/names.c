@@ -37,7 +37,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (err == RFS_ERR_OK && dentries_prepare(req, parent, name, &attr))
 		return;
 	if (is_held && !mount->leases.is_enabled)
-		reply_uncached_entry(req, parent, &attr);
+		reply_uncached_entry(req, parent, name, &attr);
 	else if (mount->leases.is_enabled &&
 		 (err == RFS_ERR_OK || err == RFS_ERR_NOENT))
 		reply_lent_entry(
@@ -49,13 +49,11 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 				.attr = err == RFS_ERR_OK ? &attr : NULL,
 			});
 	else if (err == RFS_ERR_OK)
-		reply_entry(req, parent, &attr);
+		reply_entry(req, parent, name, &attr);
 	else if (err == RFS_ERR_ACCESS && mount->remote && !is_private)
 		dentries_refuse(req, parent);
 	else
 		mount_reply(req, "lookup", parent, err);
-	if (err == RFS_ERR_OK)
-		dentries_note_name(mount, attr.ino, name);
 }
 
 /* --- new names --- */

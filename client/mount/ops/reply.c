@@ -6,6 +6,7 @@
 
 #include "client/mount/base/old_opens.h"
 #include "client/mount/base/subdir.h"
+#include "client/mount/ops/dentries.h"
 #include "client/mount/ops/earlier.h"
 #include "client/mount/ops/holder_waits.h"
 #include "common/pastino.h"
@@ -102,29 +103,42 @@ bool reply_prepare_entry(struct mount *mount, struct raftfs *fs,
 	return true;
 }
 
-static void send_entry(fuse_req_t req, uint64_t parent,
+/* The program's next request may need the name, and can overtake this thread.
+ */
+static void send_prepared(fuse_req_t req, uint64_t ino, const char *name,
+			  const struct fuse_entry_param *entry)
+{
+	struct mount *mount = fuse_req_userdata(req);
+
+	if (name != NULL)
+		dentries_note_name(mount, ino, name);
+	if (fuse_reply_entry(req, entry) != 0)
+		inodes_forget(&mount->inodes, ino, 1);
+}
+
+static void send_entry(fuse_req_t req, uint64_t parent, const char *name,
 		       const struct raftfs_attr *attr, double timeout_s)
 {
 	struct mount *mount = fuse_req_userdata(req);
 	struct raftfs fs = mount_fs(req);
 	struct fuse_entry_param entry;
 
-	if (!reply_prepare_entry(mount, &fs, parent, attr, timeout_s, &entry))
+	if (reply_prepare_entry(mount, &fs, parent, attr, timeout_s, &entry))
+		send_prepared(req, attr->ino, name, &entry);
+	else
 		fuse_reply_err(req, ENOMEM);
-	else if (fuse_reply_entry(req, &entry) != 0)
-		inodes_forget(&mount->inodes, attr->ino, 1);
 }
 
-void reply_entry(fuse_req_t req, uint64_t parent,
+void reply_entry(fuse_req_t req, uint64_t parent, const char *name,
 		 const struct raftfs_attr *attr)
 {
-	send_entry(req, parent, attr, mount_of(req)->attr_timeout_s);
+	send_entry(req, parent, name, attr, mount_of(req)->attr_timeout_s);
 }
 
-void reply_uncached_entry(fuse_req_t req, uint64_t parent,
+void reply_uncached_entry(fuse_req_t req, uint64_t parent, const char *name,
 			  const struct raftfs_attr *attr)
 {
-	send_entry(req, parent, attr, 0);
+	send_entry(req, parent, name, attr, 0);
 }
 
 bool reply_prepare_lent(struct mount *mount, struct raftfs *fs,
@@ -154,8 +168,8 @@ void reply_lent_entry(fuse_req_t req, struct lend *lend,
 			fuse_reply_err(req, ENOENT);
 	} else if (!reply_prepare_lent(mount, &fs, lend, name, &entry)) {
 		fuse_reply_err(req, ENOMEM);
-	} else if (fuse_reply_entry(req, &entry) != 0) {
-		inodes_forget(&mount->inodes, name->attr->ino, 1);
+	} else {
+		send_prepared(req, name->attr->ino, name->name, &entry);
 	}
 }
 

@@ -7,12 +7,13 @@
 
 #include "client/mount/mount.h"
 
-/* Answers a LOOKUP with the inode that was found. */
-void reply_entry(fuse_req_t req, uint64_t parent,
+/* Answers a LOOKUP with the inode that was found, and records its name unless
+ * that is NULL. */
+void reply_entry(fuse_req_t req, uint64_t parent, const char *name,
 		 const struct raftfs_attr *attr);
 
 /* Like reply_entry(), but the kernel must ask again before it uses `attr`. */
-void reply_uncached_entry(fuse_req_t req, uint64_t parent,
+void reply_uncached_entry(fuse_req_t req, uint64_t parent, const char *name,
 			  const struct raftfs_attr *attr);
 
 /* Answers a LOOKUP with -o lease, which may let the kernel cache the result.
