@@ -15,8 +15,9 @@ wait_until 60 serving && wait_until 60 status_says 1 'cluster version 33'
 ok "the cluster has the version that checks the bit" $?
 # The first kernel keeps its lookups, so each removal there meets the race.
 mount_tree "$W/n1/run/files.sock" "$W/m1" attr_timeout=10min && mount_tree "$W/n2/run/files.sock" "$W/m2" &&
-	mkdir -m 1777 "$W/m2/tmp" && cd "$W/m1/tmp"
+	mkdir -m 1777 "$W/m2/tmp"
 ok "two mounts" $?
+cd "$W/m1/tmp" || exit
 as_user() { setpriv --reuid=1234 --regid=1234 --clear-groups "$@"; }
 replace() { echo theirs >"$W/m2/tmp/new" && mv "$W/m2/tmp/new" "$W/m2/tmp/$1"; }
 is_refused() { # name, command...
