@@ -241,7 +241,7 @@ void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
 RFS_MUST_USE bool page_cache_write_back(struct page_cache *pages, uint64_t ino,
 					struct page_cache_range range);
 
-/* What the kernel believes of a file; all zero if it lacks the inode. */
+/* A file's attributes in the kernel; all zero if that lacks the inode. */
 struct page_cache_belief {
 	uint64_t size;
 	bool has_set_gid;

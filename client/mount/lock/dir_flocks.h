@@ -26,7 +26,7 @@
 
 #define DIR_FLOCKS_HABITS 1024u
 
-/* What the mount remembers of a process beyond its open directories. */
+/* The record of a process, which outlasts its open directories. */
 struct dir_flocks_habit {
 	pid_t process;
 	bool has_locked;

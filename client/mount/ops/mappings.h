@@ -1,5 +1,5 @@
-/* What the FUSE operations do for files that a program may have mapped (rules
- * Q11 to Q14, MOUNT.md). file/page_bases.h keeps the state. */
+/* The steps that FUSE operations take for files that a program may have mapped
+ * (rules Q11 to Q14, MOUNT.md). file/page_bases.h keeps the state. */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_MAPPINGS_H
 #define RAFTFS_CLIENT_MOUNT_OPS_MAPPINGS_H
 
