@@ -604,7 +604,7 @@ enum command_op {
  * base_version. Writes of the same session with this flag and the same
  * base_version do not count, so a mount may have many in flight (Q12). */
 #define COMMAND_IF_ALONE (1u << 5)
-/* WRITE without content: give the file the trait INODE_HAS_LOSS (Q14). */
+/* WRITE without content: give a file with holes INODE_HAS_LOSS (Q14). */
 #define COMMAND_LOST	  (1u << 6)
 #define COMMAND_XCREATE	  (1u << 0) /* as XATTR_CREATE */
 #define COMMAND_XREPLACE  (1u << 1) /* as XATTR_REPLACE */

@@ -87,7 +87,7 @@ if [ -z "${LAN_ALONE:-}" ]; then
 	[[ $UID = 0 && -c /dev/fuse ]] || refuse "needs root and /dev/fuse"
 	for row in $ROWS; do
 		[ -n "${table[$row]:-}" ] || refuse "there is no row \"$row\"; the rows are: ${!table[*]}"
-		[[ -z $AGAINST || ! $row =~ $ROLE_ROW ]] || refuse "the row $row cannot run with AGAINST"
+		[[ -z $AGAINST || ! $row =~ witness|chunk_dir ]] || refuse "the row $row cannot run with AGAINST"
 		[[ -z $WINDOW || -z $AGAINST && ! $row =~ witness|chunk_dir ]] ||
 			refuse "WINDOW cannot run with AGAINST, or in the row $row"
 	done

@@ -113,7 +113,8 @@ static bool falls_back(const struct change_write *write, enum rfs_err err)
 static bool must_mark(const struct change_write *write, enum rfs_err err)
 {
 	return write->is_mapped && !write->marks_loss &&
-	       (err == RFS_ERR_DQUOT || err == RFS_ERR_CHANGED);
+	       (err == RFS_ERR_DQUOT || err == RFS_ERR_NOSPC ||
+		err == RFS_ERR_CHANGED);
 }
 
 static void end_attempt(struct write_queue *queue, struct write_batch *batch,

@@ -49,7 +49,7 @@ void mappings_finish_write(const struct change *change, enum rfs_err err)
 	const struct command *write = &change->command;
 	const bool is_mapped = change->fi->writepage;
 
-	if (is_mapped && err == RFS_ERR_DQUOT)
+	if (is_mapped && (err == RFS_ERR_DQUOT || err == RFS_ERR_NOSPC))
 		files_mark_loss(handle_of(change), change->fs);
 	if (err == RFS_ERR_OK && !change->is_at_node) {
 		page_bases_changed(bases_of(change), 0, 0);

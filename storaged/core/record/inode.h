@@ -43,7 +43,7 @@
 /* The file was made with O_TMPFILE. It never had a name, and may get one. */
 #define INODE_IS_UNNAMED (1u << 3)
 /* Data that a program wrote through a mapping was lost. Any hole may stand for
- * that data, so reads of holes fail until the file is emptied (Q14). */
+ * that data, so reads of holes fail until a writer accepts the loss (Q14). */
 #define INODE_HAS_LOSS	 (1u << 4)
 #define INODE_TRAITS_ALL 0x1fu
 

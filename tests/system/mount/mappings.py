@@ -81,22 +81,30 @@ def bytes_of_one_page(path, other):
     assert content_of(other) == b'mmm' + b'.' * 47 + b'www' + b'.' * 47 + b'aaa'
 
 
+def conflict(path, other, fill, **start):
+    """Returns the other host's path of a file whose mapping has met that host's write of the first byte.
+
+    Any sync(2) of this machine may write the pages first. The other host is then the later writer, and rightly wins.
+    """
+    for attempt in range(10):
+        fd, pages = mapped(f'{path}.{attempt}', **start)
+        pages[:len(fill)] = fill
+        write_synced(f'{other}.{attempt}', b'w', 0)
+        if sync_fails(fd):
+            return f'{other}.{attempt}'
+        assert content_of(f'{other}.{attempt}').startswith(b'w' + fill[1:])
+    raise AssertionError('no conflict gives an error')
+
+
 def one_byte(path, other):
-    fd, pages = mapped(path, b'.' * 100)
-    pages[0] = ord('m')
-    write_synced(other, b'w', 0)
-    assert sync_fails(fd)
-    assert content_of(other)[:2] == b'w.'
+    assert content_of(conflict(path, other, b'm', content=b'.' * 100))[:2] == b'w.'
     os.listdir(os.path.dirname(path))
 
 
 def lost_to_a_conflict(path, other):
-    fd, pages = mapped(path, size=2 * MIB)
-    pages[:] = b'm' * 2 * MIB
-    write_synced(other, b'w', 0)
-    assert sync_fails(fd)
+    damaged = conflict(path, other, b'm' * 2 * MIB, size=2 * MIB)
     try:
-        assert 0 not in content_of(other)
+        assert 0 not in content_of(damaged)
     except OSError as error:
         assert error.errno == errno.EIO
 

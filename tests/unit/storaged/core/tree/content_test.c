@@ -162,13 +162,21 @@ static void a_loss_stays_until_the_file_is_emptied(void **state)
 			       .offset = 1000,
 			       .length = 10};
 
+	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
+	assert_int_equal(fs->result.attr.traits, 0);
 	assert_int_equal(testfs_truncate(fs, ino, 100), RFS_ERR_OK);
 	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
 	assert_int_equal(fs->result.attr.version, fs->index);
 	assert_int_equal(testfs_apply(fs, &copy), RFS_ERR_NOTSUP);
-	assert_int_equal(testfs_truncate(fs, ino, 50), RFS_ERR_OK);
+	assert_int_equal(testfs_truncate(fs, ino, 200), RFS_ERR_OK);
+	assert_int_equal(testfs_truncate(fs, ino, 8192), RFS_ERR_OK);
+	assert_int_equal(testfs_truncate(fs, ino, 4096), RFS_ERR_OK);
 	assert_int_equal(fs->result.attr.traits, INODE_HAS_LOSS);
-	assert_int_equal(testfs_truncate(fs, ino, 0), RFS_ERR_OK);
+	assert_int_equal(testfs_truncate(fs, ino, 4096), RFS_ERR_OK);
+	assert_int_equal(fs->result.attr.traits, 0);
+	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
+	assert_int_equal(fs->result.attr.traits, INODE_HAS_LOSS);
+	assert_int_equal(testfs_truncate(fs, ino, 3), RFS_ERR_OK);
 	assert_int_equal(fs->result.attr.traits, 0);
 }
 
