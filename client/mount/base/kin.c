@@ -13,21 +13,34 @@
 #define PID_BITS	22u /* PID_MAX_LIMIT of Linux */
 #define PID_MASK	((UINT64_C(1) << PID_BITS) - 1)
 
-/* One word has the second, the process and its parent, so it needs no mutex. */
-pid_t kin_parent(pid_t process)
+/* Returns what `ask` has said about `id` in this second. One word has the
+ * second, the id and the answer, so it needs no mutex. */
+static pid_t recall(_Atomic uint64_t answers[KNOWN_PROCESSES], pid_t id,
+		    pid_t (*ask)(pid_t id))
 {
-	static _Atomic uint64_t parents[KNOWN_PROCESSES];
-	_Atomic uint64_t *slot = &parents[(size_t)process % KNOWN_PROCESSES];
+	_Atomic uint64_t *slot = &answers[(size_t)id % KNOWN_PROCESSES];
 	const uint64_t key =
-		((uint64_t)caller_now_sec() << PID_BITS | (uint64_t)process)
+		((uint64_t)caller_now_sec() << PID_BITS | (uint64_t)id)
 		<< PID_BITS;
 	uint64_t known = *slot;
 
-	if (process <= 1)
-		return 0;
 	if ((known & ~PID_MASK) != key)
-		*slot = known = key | (uint64_t)caller_parent(process);
+		*slot = known = key | (uint64_t)ask(id);
 	return (pid_t)(known & PID_MASK);
+}
+
+pid_t kin_process(pid_t thread)
+{
+	static _Atomic uint64_t processes[KNOWN_PROCESSES];
+
+	return thread > 0 ? recall(processes, thread, caller_process) : 0;
+}
+
+pid_t kin_parent(pid_t process)
+{
+	static _Atomic uint64_t parents[KNOWN_PROCESSES];
+
+	return process > 1 ? recall(parents, process, caller_parent) : 0;
 }
 
 bool kin_descends(pid_t process, pid_t ancestor)

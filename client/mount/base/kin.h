@@ -15,8 +15,9 @@
  * could form a cycle. */
 #define KIN_GENERATIONS 128u
 
-/* Returns the parent of the process, or 0 if the mount sees none. The answer
- * may be a second old. */
+/* These return the thread's process and the process's parent, or 0 if the mount
+ * sees none. The answers may be a second old. */
+pid_t kin_process(pid_t thread);
 pid_t kin_parent(pid_t process);
 
 /* Returns true if `process` is `ancestor`, or one of its descendants. */

@@ -48,6 +48,8 @@ struct watch {
 	/* The thread that opened it as opendir(3) does; 0 after any other open.
 	 */
 	pid_t lister;
+	/* The thread of a descendant whose request caused the latest look. */
+	pid_t last_child;
 	unsigned int open_count;
 	unsigned int unlisted_count;
 	bool is_urgent; /* counted in urgent_count */
@@ -377,11 +379,16 @@ static void on_answer(void *ctx, enum rfs_err err)
 /* --- requests --- */
 
 /* A walker lists each directory right after it has opened it. So only a request
- * of the same thread shows that it has other plans for the directory. */
+ * of the same thread shows that it has other plans for the directory. A lock
+ * for the work of a walker's child comes before that child's first request. */
 static bool may_be_locked(const struct watch *watch, pid_t thread)
 {
-	return watch->open_count > 0 && watch->is_urgent &&
-	       (watch->lister == 0 || watch->lister == thread || !walks(watch));
+	if (watch->open_count == 0 || !watch->is_urgent)
+		return false;
+	if (!walks(watch))
+		return true;
+	return watch->lister != 0 ? watch->lister == thread
+				  : watch->last_child != thread;
 }
 
 static enum rfs_err admit_under(struct watch *watch,
@@ -391,6 +398,8 @@ static enum rfs_err admit_under(struct watch *watch,
 	const bool has_waited = request->id <= watch->last_waiter_id;
 
 	look(watch);
+	if (kin_process(request->caller.thread) != process_of(watch))
+		watch->last_child = request->caller.thread;
 	if (has_waited && watch->wait == NULL && watch->refusal != RFS_ERR_OK)
 		return watch->refusal;
 	follow(watch);
@@ -524,6 +533,7 @@ static struct watch *add_description(struct dir_flocks *flocks,
 	watch->unlisted_count++;
 	watch->has_all_fds = false;
 	watch->miss_count = 0;
+	watch->last_child = 0;
 	set_urgent(watch, true);
 	note_change(watch);
 	return watch;
@@ -607,7 +617,7 @@ enum rfs_err dir_flocks_admit(struct dir_flocks *flocks,
 
 	if (flocks->urgent_count == 0)
 		return err;
-	pid_t process = caller_process(request->caller.thread);
+	pid_t process = kin_process(request->caller.thread);
 
 	for (size_t i = 0;
 	     i < KIN_GENERATIONS && process != 0 && err == RFS_ERR_OK; i++) {

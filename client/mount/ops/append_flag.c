@@ -37,9 +37,11 @@ static bool is_worth_a_look(struct mount *mount, struct handle *handle,
 	/* The kernel may have taken its size before a change of that size. */
 	if (offset < size)
 		return false;
-	return atomic_exchange(&handle->is_unasked, false) ||
-	       slot->looked_at != thread ||
-	       clock_raw_ns() - slot->looked_raw_ns >= APPEND_FLAG_LOOK_NS;
+	if (atomic_exchange(&handle->is_unasked, false) ||
+	    slot->looked_at != thread)
+		return true;
+	return clock_raw_ns() - slot->looked_raw_ns >= APPEND_FLAG_LOOK_NS &&
+	       (has_o_append || !deleg_knows(&mount->deleg, handle->file->ino));
 }
 
 bool append_flag_applies(fuse_req_t req, const struct fuse_file_info *fi,

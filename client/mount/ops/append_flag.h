@@ -8,7 +8,8 @@
  *  - With O_APPEND, a write at another offset than the file's end.
  *  - A write at the end of the file, if it is the first one of a description
  *    that has neither created nor emptied the file, or if the mount has not
- *    looked at its thread for APPEND_FLAG_LOOK_NS.
+ *    looked at its thread for APPEND_FLAG_LOOK_NS. In a delegated file no other
+ *    host moves the end, so there RWF_APPEND makes no difference.
  *  - Every write of a thread that has used one of the flags with an effect.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_APPEND_FLAG_H

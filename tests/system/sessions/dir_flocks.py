@@ -34,6 +34,10 @@ def make(_, path):
     Path(path).write_text("made")
 
 
+def make_in_child(_, path):
+    subprocess.run(["touch", path], check=True)
+
+
 def write_and_keep_open(_, path):
     os.write(os.open(path, os.O_WRONLY | os.O_CREAT), b"kept open")
 
@@ -145,6 +149,17 @@ def a_program_that_has_walked_a_tree_locks_too(here, there):
     return program(lock, EX) == 0 and program(make, f"{here}/held") == 0 and not can_lock(there)
 
 
+def the_child_of_a_walker_waits_for_the_lock(here, there):
+    os.makedirs(f"{there}/a/b/c/d/e/f")
+    walker = opener(there)
+    assert walker(walk, there) == 0 and walker(make_in_child, f"{there}/early") == 0
+    first = holder(here, SH)
+    assert walker(lock, EX | NB) == 0
+    waits = walker.waits(make_in_child, f"{there}/late") and not os.path.exists(f"{here}/late")
+    assert first(close_dir) == 0
+    return waits and walker.result() == 0
+
+
 def a_cleaner_that_locks_and_lists_waits_for_a_job(here, there):
     cleaner = opener(there, os.O_DIRECTORY | os.O_NONBLOCK)
     job = holder(here, SH)
@@ -195,6 +210,7 @@ SCENES = [jobs_take_turns, children_of_a_holder_list_its_directory,
           a_waiter_gets_the_lock_and_the_data_after_an_unlock, a_lock_without_a_request_reaches_the_cluster,
           a_lock_that_the_kernel_grants_waits_at_the_next_request, a_killed_waiter_leaves_nothing,
           a_program_that_has_walked_a_tree_locks_too, a_cleaner_that_locks_and_lists_waits_for_a_job,
+          the_child_of_a_walker_waits_for_the_lock,
           a_daemon_keeps_the_lock_of_its_parent, an_upgrade_keeps_a_waiter_out, a_lock_outlives_a_crash_of_its_mount]
 
 if __name__ == "__main__":
