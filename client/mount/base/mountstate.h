@@ -139,7 +139,10 @@ struct mountstate_open {
 /* An inode that is open: file/files.h. */
 struct mountstate_file {
 	_Atomic uint64_t ino;
-	uint8_t unused[13];
+	/* The latest version that this mount knows, if no later one can be its
+	 * own work; otherwise 0 (file/page_bases.h). */
+	_Atomic uint64_t known_version;
+	uint8_t unused[5];
 	/* The file has written data that the cluster may lack. */
 	_Atomic uint8_t is_dirty;
 	uint8_t is_pinned;

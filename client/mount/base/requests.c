@@ -96,6 +96,7 @@ static struct {
 	/* These are set before any thread reads. */
 	uint64_t *left_ids;
 	size_t left_count;
+	bool has_left_change;
 	pid_t distrusted_process;
 	pid_t distrusted_thread;
 } requests = {.lock = PTHREAD_MUTEX_INITIALIZER, .lock_round = 1};
@@ -943,6 +944,7 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
 
 	free(requests.left_ids);
 	requests.left_count = 0;
+	requests.has_left_change = false;
 	requests.left_ids =
 		calloc(mountstate->head.used[MOUNTSTATE_REQUEST] + 1,
 		       sizeof(*requests.left_ids));
@@ -956,6 +958,7 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
 		if (is_left)
 			requests.left_ids[requests.left_count++] =
 				entry->info.id;
+		requests.has_left_change |= is_left && !changes_nothing(record);
 		if (is_left && prepare_repeat(record, has_crashed, fs)) {
 			DL_APPEND(requests.to_repeat, entry);
 			resumed.repeated++;
@@ -970,6 +973,11 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
 	qsort(requests.left_ids, requests.left_count, sizeof(uint64_t),
 	      compare_ids);
 	return resumed;
+}
+
+bool requests_have_left_change(void)
+{
+	return requests.has_left_change;
 }
 
 bool requests_was_unanswered(uint64_t id)

@@ -141,6 +141,8 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
 /* After requests_resume(): returns true if the previous process did not reply
  * to this request. */
 bool requests_was_unanswered(uint64_t id);
+/* Returns true if any such request may have changed something. */
+bool requests_have_left_change(void);
 
 /* The mount's previous process may have left the request `id` unanswered. If
  * this process will execute that request again, returns the record of how far

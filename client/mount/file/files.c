@@ -9,6 +9,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
+#include "client/mount/base/requests.h"
 #include "client/mount/core/resend.h"
 #include "client/lib/failure_text.h"
 #include "client/mount/lock/file_note.h"
@@ -1025,6 +1026,9 @@ unsigned int files_resume(struct files *files, struct raftfs *fs)
 		CHECK(file != NULL);
 		file->users = 1;
 		file->is_bypassed = true;
+		/* A later version may then be this mount's own work. */
+		if (record->is_dirty || requests_have_left_change())
+			record->known_version = 0;
 		lost_count += !write_cache_resume(&file->cache);
 		files->left_count += record->is_dirty;
 		file->pinned = record->is_pinned;

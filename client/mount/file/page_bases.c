@@ -169,10 +169,10 @@ static void free_groups(struct page_bases *bases, uint64_t used_before)
 	}
 }
 
-void page_bases_init(struct page_bases *bases)
+void page_bases_init(struct page_bases *bases, _Atomic uint64_t *saved_version)
 {
 	CHECK(page_bytes() <= sizeof(zeros));
-	*bases = (struct page_bases){.open_count = 0};
+	*bases = (struct page_bases){.saved_version = saved_version};
 	pthread_mutex_init(&bases->lock, NULL);
 }
 
@@ -219,6 +219,9 @@ static void add_cached(struct page_bases *bases, uint64_t start, uint64_t end)
 void page_bases_inherit(struct page_bases *bases)
 {
 	pthread_mutex_lock(&bases->lock);
+	const uint64_t version = *bases->saved_version;
+
+	bases->alone = (struct page_bases_span){version, version};
 	add_cached(bases, 0, RAFTFS_FILE_BYTES_MAX);
 	pthread_mutex_unlock(&bases->lock);
 }
@@ -402,9 +405,10 @@ static enum outcome merge_page(struct page_bases *bases,
 	const bool is_unchanged =
 		equals(base, (struct bytes){content, page_bytes()}) ||
 		equals(base, (struct bytes){content, page.bytes});
+	const bool is_unknown =
+		base->kind == BASE_NONE || base->kind == BASE_UNSURE;
 
-	if (is_unchanged || base->kind == BASE_NONE ||
-	    (base->kind == BASE_UNSURE && !bases->has_other_writer)) {
+	if (is_unchanged || (is_unknown && !bases->has_other_writer)) {
 		memcpy(content, page.data, page.bytes);
 		return PAGE_REPLACED;
 	}
@@ -451,6 +455,11 @@ bool page_bases_merge(struct page_bases *bases,
 
 /* --- who has changed the file --- */
 
+static void save_version(struct page_bases *bases)
+{
+	*bases->saved_version = bases->has_delegated ? 0 : bases->alone.last;
+}
+
 void page_bases_changed(struct page_bases *bases, uint64_t previous,
 			uint64_t version)
 {
@@ -463,6 +472,7 @@ void page_bases_changed(struct page_bases *bases, uint64_t previous,
 			alone->first = previous != 0 ? previous : version;
 		alone->last = version;
 	}
+	save_version(bases);
 	pthread_mutex_unlock(&bases->lock);
 }
 
@@ -477,6 +487,7 @@ void page_bases_saw(struct page_bases *bases, const struct raftfs_attr *attr)
 		bases->alone =
 			(struct page_bases_span){attr->version, attr->version};
 	}
+	save_version(bases);
 	pthread_mutex_unlock(&bases->lock);
 }
 

@@ -56,13 +56,14 @@ struct page_bases {
 	bool is_trimming;
 	struct page_bases_cached cached;
 	struct page_bases_span alone;
+	_Atomic uint64_t *saved_version; /* outlasts the process */
 	/* The mount has changed the file under a directory delegation, and has
 	 * not learned the resulting version. */
 	bool has_delegated;
 	bool has_other_writer;
 };
 
-void page_bases_init(struct page_bases *bases);
+void page_bases_init(struct page_bases *bases, _Atomic uint64_t *saved_version);
 void page_bases_fini(struct page_bases *bases);
 
 /* Count a description that is open for reading and writing. After the first
@@ -70,7 +71,9 @@ void page_bases_fini(struct page_bases *bases);
 bool page_bases_open(struct page_bases *bases);
 void page_bases_close(struct page_bases *bases);
 
-/* Records that the kernel has pages from an earlier process of the mount. */
+/* Records that the kernel has pages from an earlier process of the mount. They
+ * have no bases, so they conflict with any write that has followed the saved
+ * version, unless that is 0. */
 void page_bases_inherit(struct page_bases *bases);
 
 /* --- what the kernel gets and writes --- */

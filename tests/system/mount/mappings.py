@@ -183,6 +183,19 @@ def one_writer(path, other, mount_pid):
     assert content[:8] == b'mmmmmm.p' and content[BEYOND_TWINS - 10:BEYOND_TWINS] == b'mmmmmm...p'
 
 
+def crash(path, other, mount_pid):
+    """The other host writes while the mount is stopped, and the mount then dies with its bases."""
+    with open(other, 'wb') as file:
+        file.write(b'.' * PAGE)
+    fd, pages = mapped(path)
+    pages[0] = ord('m')
+    os.kill(int(mount_pid), signal.SIGSTOP)
+    write_synced(other, b'w', 1)
+    os.kill(int(mount_pid), signal.SIGKILL)
+    has_failed = sync_fails(fd)
+    assert content_of(other)[:2] in ((b'.w', b'mw') if has_failed else (b'mw',))
+
+
 def append_flags(path, other):
     os.close(os.open(path, os.O_CREAT))
     fds = [os.open(name, os.O_WRONLY) for name in (path, other)]

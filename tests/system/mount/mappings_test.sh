@@ -52,5 +52,10 @@ for m in plain fast far; do
 	check $m one_writer $pid
 	ok "$m: a file with one writer never fails" $?
 done
+mkdir "$W/other/crashing" "$W/crashing" && mounts+=("$W/crashing")
+"$MOUNT" -f "$W/n1/run/files.sock" "$W/crashing" &
+pid=$!
+wait_until 30 mountpoint -q "$W/crashing" && check crashing crash $pid
+ok "a page that is dirty at a crash keeps another host's bytes" $?
 check plain long_append
 ok "an append ends at 64 MiB, and returns that count" $?

@@ -17,6 +17,7 @@
 static struct page_bases bases;
 static uint8_t kernel[65536], cluster[65536];
 static struct bytes page;
+static _Atomic uint64_t saved_version;
 
 static int set_up(void **state)
 {
@@ -24,7 +25,7 @@ static int set_up(void **state)
 	page = (struct bytes){kernel, (size_t)getpagesize()};
 	memset(kernel, '.', sizeof(kernel));
 	memset(cluster, '.', sizeof(cluster));
-	page_bases_init(&bases);
+	page_bases_init(&bases, &saved_version);
 	page_bases_changed(&bases, 0, READ_AT);
 	return page_bases_open(&bases) ? 0 : -1;
 }
@@ -113,6 +114,27 @@ static void an_unsure_page_fails_only_after_another_write(void **state)
 	}
 }
 
+/* The file has this version when the mount's next process looks at it. */
+static bool survives_restart(uint64_t version)
+{
+	assert_int_equal(tear_down(NULL), 0);
+	page_bases_init(&bases, &saved_version);
+	assert_true(page_bases_open(&bases));
+	page_bases_inherit(&bases);
+	page_bases_saw(&bases, &(struct raftfs_attr){.version = version});
+	kernel[0]++;
+	return write_back();
+}
+
+static void an_inherited_page_fails_only_after_another_write(void **state)
+{
+	(void)state;
+	assert_true(survives_restart(READ_AT));
+	page_bases_changed(&bases, 0, 0);
+	assert_true(survives_restart(READ_AT + 1));
+	assert_false(survives_restart(READ_AT + 2));
+}
+
 static void a_foreign_change_ends_the_span(void **state)
 {
 	(void)state;
@@ -157,6 +179,7 @@ int main(void)
 		TEST(a_checksum_allows_only_an_unchanged_page),
 		TEST(own_writes_and_holes_are_no_conflict),
 		TEST(an_unsure_page_fails_only_after_another_write),
+		TEST(an_inherited_page_fails_only_after_another_write),
 		TEST(a_foreign_change_ends_the_span),
 		TEST(a_read_during_a_drop_keeps_holes_in_doubt),
 		TEST(a_trim_keeps_only_pages_that_came_meanwhile),
