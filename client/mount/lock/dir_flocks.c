@@ -140,13 +140,23 @@ static void join_viewer(struct watch *watch, pid_t process)
 	watch->viewer = viewer;
 }
 
+static struct watch *find_key(struct dir_flocks *flocks, struct watch_key key)
+{
+	return table_find_key(&flocks->watches, &key, sizeof(key),
+			      keyhash(&key, sizeof(key)));
+}
+
 static struct watch *find(struct dir_flocks *flocks,
 			  const struct mountstate_open *open)
 {
-	const struct watch_key key = {open->ino, (uint64_t)open->dir_opener};
+	return find_key(flocks, (struct watch_key){open->ino,
+						   (uint64_t)open->dir_opener});
+}
 
-	return table_find_key(&flocks->watches, &key, sizeof(key),
-			      keyhash(&key, sizeof(key)));
+static bool has_opened(void *flocks, pid_t process, uint64_t ino)
+{
+	return find_key(flocks, (struct watch_key){ino, (uint64_t)process}) !=
+	       NULL;
 }
 
 static struct watch *find_or_add(struct dir_flocks *flocks,
@@ -428,6 +438,57 @@ static enum rfs_err admit_for(const struct viewer *viewer,
 	return err;
 }
 
+/* Returns the watch of the description behind an inherited descriptor with this
+ * lock. If the opener has ended or closed its descriptor, the watch goes on
+ * with the heir's. */
+static struct watch *find_inherited(struct dir_flocks *flocks,
+				    const struct dir_heirs_fd *inherited,
+				    enum flock_mode mode)
+{
+	struct watch *watch, *found = NULL;
+
+	table_for_each (&flocks->watches, watch) {
+		if (watch->key.ino != inherited->ino || watch->open_count == 0)
+			continue;
+		look(watch);
+		if (watch->in_kernel == mode) {
+			found = watch;
+			break;
+		}
+		if (watch->fd_count == 0 &&
+		    (found == NULL || !caller_is_alive(process_of(watch))))
+			found = watch;
+	}
+	if (found != NULL && found->fd_count == 0) {
+		join_viewer(found, inherited->keeper);
+		found->has_all_fds = false;
+	}
+	return found;
+}
+
+static enum rfs_err admit_heir(struct dir_flocks *flocks, pid_t process,
+			       const struct request_info *request,
+			       bool has_old_path)
+{
+	struct dir_heir *heir = dir_heirs_find(&flocks->heirs, process);
+	enum rfs_err err = RFS_ERR_OK;
+
+	for (unsigned int i = 0; i < heir->fd_count && err == RFS_ERR_OK; i++) {
+		struct dir_heirs_fd *inherited = &heir->fds[i];
+		enum flock_mode mode;
+
+		if (!flock_probe_read(&flocks->probe, inherited->keeper,
+				      &inherited->fd, &mode) ||
+		    mode == FLOCK_NONE)
+			continue;
+		struct watch *watch = find_inherited(flocks, inherited, mode);
+
+		if (watch != NULL)
+			err = admit_under(watch, request, has_old_path);
+	}
+	return err;
+}
+
 /* --- the thread --- */
 
 /* A daemon opens and locks, forks, and lets its parent end. One miss may only
@@ -492,7 +553,11 @@ static int64_t turn(void *ctx)
 
 void dir_flocks_init(struct dir_flocks *flocks, struct locks *locks)
 {
-	*flocks = (struct dir_flocks){.locks = locks, .turn_raw_ns = INT64_MAX};
+	*flocks = (struct dir_flocks){
+		.locks = locks,
+		.turn_raw_ns = INT64_MAX,
+		.heirs = {.has_opened = has_opened, .ctx = flocks},
+	};
 	pthread_mutex_init(&flocks->lock, NULL);
 	worker_thread_init(&flocks->thread, turn, flocks);
 }
@@ -619,6 +684,11 @@ enum rfs_err dir_flocks_admit(struct dir_flocks *flocks,
 		return err;
 	pid_t process = kin_process(request->caller.thread);
 
+	if (process == 0)
+		return err;
+	pthread_mutex_lock(&flocks->lock);
+	err = admit_heir(flocks, process, request, has_old_path);
+	pthread_mutex_unlock(&flocks->lock);
 	for (size_t i = 0;
 	     i < KIN_GENERATIONS && process != 0 && err == RFS_ERR_OK; i++) {
 		pthread_mutex_lock(&flocks->lock);

@@ -21,6 +21,7 @@
 
 #include "client/mount/base/requests.h"
 #include "client/mount/base/worker_thread.h"
+#include "client/mount/lock/dir_heirs.h"
 #include "client/mount/lock/flock_probe.h"
 #include "client/mount/lock/locks.h"
 
@@ -50,6 +51,7 @@ struct dir_flocks {
 	struct table exclusive;
 	int64_t turn_raw_ns; /* when the thread next looks at watches */
 	struct flock_probe probe;
+	struct dir_heirs heirs;
 	struct dir_flocks_habit habits[DIR_FLOCKS_HABITS];
 };
 
@@ -74,8 +76,9 @@ void dir_flocks_closed(struct dir_flocks *flocks,
 void dir_flocks_resume(struct dir_flocks *flocks);
 
 /* Returns RFS_ERR_OK if the cluster has granted all locks on directories that
- * the request's process and its ancestors have. Otherwise the request must wait
- * as for another host's delegation (M11), or gets the cluster's refusal.
+ * the request's process and its ancestors have taken or inherited. Otherwise
+ * the request must wait as for another host's delegation (M11), or gets the
+ * cluster's refusal.
  *
  * Set has_old_path if the kernel may have found the request's inode by cached
  * names. After a wait, the result is then STALE, so that the kernel looks the

@@ -4,6 +4,7 @@ PID is the process of the mount that has HERE.
 """
 import errno
 import os
+import select
 import signal
 import subprocess
 import sys
@@ -86,10 +87,11 @@ def jobs_take_turns(here, there):
 def children_of_a_holder_list_its_directory(here, there):
     """Each child has the holder's descriptor besides its own."""
     scripts = ['flock "$0" ls "$0"', 'flock "$0" find "$0"', 'exec 9<"$0"; flock 9; ls "$0"; true',
-               'exec 9<"$0"; flock 9; ls "$0"; (sleep 0.1; ls "$0") &']
+               'exec 9<"$0"; flock 9; ls "$0"; (sleep 0.1; ls "$0") &',
+               'exec 9<"$0"; flock 9; ls "$0"; ls "$0" &']
     Path(f"{here}/file").touch()
     outputs = [subprocess.check_output(["sh", "-c", script, here], timeout=60) for script in scripts]
-    return [output.count(b"file") for output in outputs] == [1, 1, 1, 2] and soon(lambda: can_lock(there))
+    return [output.count(b"file") for output in outputs] == [1, 1, 1, 2, 2] and soon(lambda: can_lock(there))
 
 
 def the_kernel_refuses_what_another_host_has(here, there):
@@ -160,6 +162,25 @@ def the_child_of_a_walker_waits_for_the_lock(here, there):
     return waits and walker.result() == 0
 
 
+def a_job_in_the_background_waits_for_the_lock(here, there):
+    """The job has the locked descriptor, and is no descendant of its opener."""
+    results = []
+    for start in 'job &', '(job &); read x', 'job & exec 9<&-; read x':
+        script = f'job() {{ touch "$0/late" && echo done; }}; exec 9<"$0"; echo; read x; flock 9; echo; {start}'
+        with subprocess.Popen(["sh", "-c", script, there], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              bufsize=0) as shell:
+            shell.stdout.readline()
+            first = holder(here, SH)
+            shell.stdin.write(b"\n")
+            shell.stdout.readline()
+            waits = not select.select([shell.stdout], [], [], 1)[0]
+            assert first(close_dir) == 0
+            results.append(waits and shell.stdout.readline() == b"done\n")
+            shell.kill()
+        assert soon(lambda: can_lock(here)) and soon(lambda: can_lock(there))
+    return results == [True] * 3
+
+
 def a_cleaner_that_locks_and_lists_waits_for_a_job(here, there):
     cleaner = opener(there, os.O_DIRECTORY | os.O_NONBLOCK)
     job = holder(here, SH)
@@ -210,7 +231,7 @@ SCENES = [jobs_take_turns, children_of_a_holder_list_its_directory,
           a_waiter_gets_the_lock_and_the_data_after_an_unlock, a_lock_without_a_request_reaches_the_cluster,
           a_lock_that_the_kernel_grants_waits_at_the_next_request, a_killed_waiter_leaves_nothing,
           a_program_that_has_walked_a_tree_locks_too, a_cleaner_that_locks_and_lists_waits_for_a_job,
-          the_child_of_a_walker_waits_for_the_lock,
+          the_child_of_a_walker_waits_for_the_lock, a_job_in_the_background_waits_for_the_lock,
           a_daemon_keeps_the_lock_of_its_parent, an_upgrade_keeps_a_waiter_out, a_lock_outlives_a_crash_of_its_mount]
 
 if __name__ == "__main__":
