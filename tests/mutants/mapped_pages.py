@@ -28,9 +28,8 @@ BY_TEST = {
                                 'inode->series |= apply_series(a);'),
         'mapped-loss-unmarked': (CONTENT, 'inode.traits |= INODE_HAS_LOSS;', '(void)0;'),
         'mapped-loss-without-holes': (CONTENT, ' && may_have_holes(&inode))', ' && (may_have_holes(&inode) || true))'),
-        'mapped-loss-outgrown': (CONTENT, 'size_bytes < inode->size_bytes && size_bytes < PAGE', 'size_bytes < PAGE'),
-        'mapped-loss-for-ever': (CONTENT, 'size_bytes < PAGE_MIN_BYTES', 'size_bytes == 0'),
-        'mapped-loss-unaccepted': (CONTENT, 'return size_bytes == inode->size_bytes ||', 'return'),
+        'mapped-loss-resized': (CONTENT, 'if (size_bytes == inode->size_bytes)', 'if (size_bytes > 0)'),
+        'mapped-loss-for-ever': (CONTENT, 'if (size_bytes == inode->size_bytes)', 'if (false)'),
         'mapped-loss-copied': (CONTENT, 'range.data_bytes < range.length', 'false'),
     },
 }

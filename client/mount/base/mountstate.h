@@ -142,7 +142,9 @@ struct mountstate_file {
 	/* The latest version that this mount knows, if no later one can be its
 	 * own work; otherwise 0 (file/page_bases.h). */
 	_Atomic uint64_t known_version;
-	uint8_t unused[5];
+	uint8_t unused[4];
+	/* The file is the shared memory of a database (core/walindex.h). */
+	_Atomic uint8_t is_index;
 	/* The file has written data that the cluster may lack. */
 	_Atomic uint8_t is_dirty;
 	uint8_t is_pinned;

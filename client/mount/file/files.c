@@ -105,7 +105,8 @@ void files_mark_loss(struct handle *handle, struct raftfs *fs)
 	const struct change_write mark = {.ino = file->ino, .marks_loss = true};
 	const uint64_t loss_count = file->cache.loss_count;
 
-	if (file->marked_loss_count != loss_count &&
+	if (!file->cache.saved->is_index &&
+	    file->marked_loss_count != loss_count &&
 	    change_write_run(fs, &mark) == RFS_ERR_OK)
 		file->marked_loss_count = loss_count;
 }

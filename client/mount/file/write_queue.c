@@ -130,7 +130,8 @@ static void end_attempt(struct write_queue *queue, struct write_batch *batch,
 		});
 
 	set_state(queue, batch, WRITE_BATCH_WAITING);
-	if (verdict == RESEND_LOST && must_mark(&batch->write, err)) {
+	if (verdict == RESEND_LOST && !queue->saved->is_index &&
+	    must_mark(&batch->write, err)) {
 		write_batch_reset(batch->changes);
 		write_batch_mark_loss(batch, err);
 		return;

@@ -39,6 +39,7 @@ struct write_queue {
 	write_queue_ended *ended;
 	void *ctx;
 	struct page_bases *bases;
+	const struct mountstate_file *saved;
 	/* Tries to get the file's delegation, so that other clients stop
 	 * changing the file. Called without the lock. May be NULL. */
 	void (*exclude)(void *ctx, struct raftfs *fs, uint64_t ino);

@@ -3,6 +3,8 @@
 #include <sys/file.h>
 
 #include "client/mount/base/caller.h"
+#include "client/mount/base/opens.h"
+#include "client/mount/core/walindex.h"
 #include "client/mount/mount.h"
 #include "client/mount/ops/commit.h"
 #include "common/check.h"
@@ -240,7 +242,13 @@ void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		.lock = range_of(fi, lock),
 		.blocks = !releases && sleep != 0,
 	};
+	const struct handle *handle = opens_object(fi->fh);
 
+	/* The next program builds an index anew, so a loss needs no mark (Q14).
+	 */
+	if (handle != NULL && lock->l_type == F_RDLCK &&
+	    walindex_kind_of(&asked.lock) != WALINDEX_NONE)
+		handle->file->cache.saved->is_index = true;
 	change(req, ino, fi->fh, &asked);
 }
 

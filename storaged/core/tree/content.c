@@ -19,9 +19,6 @@
  * exist in that state. This is the most that it may skip. */
 #define PASSES_MAX 16384u
 
-/* The smallest page of a mapping, on any host. */
-#define PAGE_MIN_BYTES 4096u
-
 static enum rfs_err check_regular(const struct inode *inode)
 {
 	if (inode_is(inode, INODE_TYPE_REGULAR))
@@ -65,18 +62,10 @@ static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
 				  end_of_map(inode));
 }
 
-/* A database that recovers by itself must get past the mark of a loss (Q14).
- * LMDB sets the size that its file has, and SQLite cuts its shared memory to
- * three bytes. Other changes of the size keep the mark. */
-static bool accepts_loss(const struct inode *inode, uint64_t size_bytes)
-{
-	return size_bytes == inode->size_bytes ||
-	       (size_bytes < inode->size_bytes && size_bytes < PAGE_MIN_BYTES);
-}
-
 static void resize(struct apply *a, struct inode *inode, uint64_t size_bytes)
 {
-	if (accepts_loss(inode, size_bytes))
+	/* A writer accepts a loss in this way (Q14). */
+	if (size_bytes == inode->size_bytes)
 		inode->traits &= ~(uint64_t)INODE_HAS_LOSS;
 	if (size_bytes == 0)
 		chunkmap_empty(a, inode);

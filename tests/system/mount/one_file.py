@@ -1,9 +1,11 @@
 """The programs of one_file_test.sh.
 
     one_file.py map FILE MIB              fills a mapping, and prints the error
+    one_file.py lose_index FILE           locks and maps the file as LMDB does its lock file, on full disks
     one_file.py refused FILE COMMAND...   the command makes the cluster refuse the writes of the open file
 """
 import errno
+import fcntl
 import mmap
 import os
 import subprocess
@@ -29,6 +31,15 @@ def fill_mapping(path, mib):
             return
 
 
+def lose_index(path):
+    fd = os.open(path, os.O_RDWR | os.O_CREAT)
+    os.ftruncate(fd, 2 * mmap.PAGESIZE)
+    fcntl.lockf(fd, fcntl.LOCK_SH, 1)
+    mapping = mmap.mmap(fd, 0)
+    mapping[0] = 1
+    assert error_of(mapping.flush) == 'ENOSPC'
+
+
 def lose_write(path, *command):
     fd = os.open(path, os.O_RDWR)
     os.write(fd, b'kept')
@@ -42,5 +53,7 @@ def lose_write(path, *command):
 
 if sys.argv[1] == 'map':
     fill_mapping(*sys.argv[2:])
+elif sys.argv[1] == 'lose_index':
+    lose_index(*sys.argv[2:])
 else:
     lose_write(*sys.argv[2:])

@@ -43,6 +43,8 @@ fails_as 1 'Input/output error' cat "$other/d/f" >/dev/null && fails_as 1 'Input
 ok "no reader gets zeros for the lost pages" $?
 fails_as 1 'd/f.*through a mapping' rfs 1 backup "$W/backup.tar" >/dev/null && tar -tf "$W/backup.tar" | grep -q d/letter
 ok "a backup names the file, and saves the others" $?
+program lose_index "$m/d/index" && cat "$other/d/index" >/dev/null
+ok "a database's shared memory stays readable after such a loss" $?
 truncate -r "$other/d/f" "$other/d/f" && cmp -i 590M:0 -n 1M "$far/d/f" /dev/zero
 ok "a writer accepts the loss, and the holes are zeros again" $?
 rm -f "$other/d/copy" && : >"$other/d/f" && truncate -s 1M "$other/d/f" && cmp -n 1M "$other/d/f" /dev/zero && goes_on "$m"

@@ -150,34 +150,41 @@ static void only_its_own_series_may_precede_a_write(void **state)
 			 RFS_ERR_CHANGED);
 }
 
-static void a_loss_stays_until_the_file_is_emptied(void **state)
+static uint32_t traits_after_loss(struct testfs *fs, uint64_t ino)
+{
+	struct command mark = {
+		.op = COMMAND_WRITE, .ino = ino, .flags = COMMAND_LOST};
+
+	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
+	assert_int_equal(fs->result.attr.version, fs->index);
+	return (uint32_t)fs->result.attr.traits;
+}
+
+static uint32_t traits_at_size(struct testfs *fs, uint64_t ino, uint64_t bytes)
+{
+	assert_int_equal(testfs_truncate(fs, ino, bytes), RFS_ERR_OK);
+	return (uint32_t)fs->result.attr.traits;
+}
+
+static void a_loss_stays_until_a_writer_accepts_it(void **state)
 {
 	struct testfs *fs = *state;
 	const uint64_t ino = make_file(fs, 0644);
-	struct command mark = {
-		.op = COMMAND_WRITE, .ino = ino, .flags = COMMAND_LOST};
 	struct command copy = {.op = COMMAND_COPY,
 			       .ino = ino,
 			       .target = ino,
 			       .offset = 1000,
 			       .length = 10};
 
-	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
-	assert_int_equal(fs->result.attr.traits, 0);
-	assert_int_equal(testfs_truncate(fs, ino, 100), RFS_ERR_OK);
-	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
-	assert_int_equal(fs->result.attr.version, fs->index);
+	assert_int_equal(traits_after_loss(fs, ino), 0);
+	assert_int_equal(traits_at_size(fs, ino, 100), 0);
+	assert_int_equal(traits_after_loss(fs, ino), INODE_HAS_LOSS);
 	assert_int_equal(testfs_apply(fs, &copy), RFS_ERR_NOTSUP);
-	assert_int_equal(testfs_truncate(fs, ino, 200), RFS_ERR_OK);
-	assert_int_equal(testfs_truncate(fs, ino, 8192), RFS_ERR_OK);
-	assert_int_equal(testfs_truncate(fs, ino, 4096), RFS_ERR_OK);
-	assert_int_equal(fs->result.attr.traits, INODE_HAS_LOSS);
-	assert_int_equal(testfs_truncate(fs, ino, 4096), RFS_ERR_OK);
-	assert_int_equal(fs->result.attr.traits, 0);
-	assert_int_equal(testfs_apply(fs, &mark), RFS_ERR_OK);
-	assert_int_equal(fs->result.attr.traits, INODE_HAS_LOSS);
-	assert_int_equal(testfs_truncate(fs, ino, 3), RFS_ERR_OK);
-	assert_int_equal(fs->result.attr.traits, 0);
+	assert_int_equal(traits_at_size(fs, ino, 200), INODE_HAS_LOSS);
+	assert_int_equal(traits_at_size(fs, ino, 50), INODE_HAS_LOSS);
+	assert_int_equal(traits_at_size(fs, ino, 50), 0);
+	assert_int_equal(traits_after_loss(fs, ino), INODE_HAS_LOSS);
+	assert_int_equal(traits_at_size(fs, ino, 0), 0);
 }
 
 static void set_gid_without_group_execute_stays(void **state)
@@ -373,7 +380,7 @@ int main(void)
 		TEST(a_new_owner_drops_set_uid_and_set_gid),
 		TEST(writing_drops_privileges_when_asked),
 		TEST(only_its_own_series_may_precede_a_write),
-		TEST(a_loss_stays_until_the_file_is_emptied),
+		TEST(a_loss_stays_until_a_writer_accepts_it),
 		TEST(set_gid_without_group_execute_stays),
 		TEST(truncating_to_the_same_size_still_stamps),
 		TEST(writing_nothing_changes_nothing),
