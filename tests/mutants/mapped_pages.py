@@ -6,7 +6,9 @@ CONTENT = 'storaged/core/tree/content.c'
 BY_TEST = {
     'client/mount/file/page_bases_test': {
         'mapped-whole-page': (BASES, 'if (page.data[i] == twin[i])', 'if (false)'),
-        'mapped-same-byte': (BASES, 'content[i] != twin[i] && content[i] != page.data[i]', 'false'),
+        'mapped-same-byte': (BASES, 'content[i] == twin[i] || content[i] == page.data[i]', 'true'),
+        'mapped-bypass-fails': (BASES, 'is_clean || must_win ?', 'is_clean ?'),
+        'mapped-bypass-everywhere': (BASES, 'offset < bases->bypass_end &&', 'bases->bypass_end > 0 ||'),
         'mapped-any-sum': (BASES, '&& base->sum == sum_of(page)', '&& sum_of(page) != 0'),
         'mapped-merged-is-new': (BASES, 'outcome == PAGE_REPLACED && now != NULL', 'now != NULL'),
         'mapped-unsure': (BASES, 'is_unknown && !bases->has_other_writer', 'is_unknown'),

@@ -200,7 +200,7 @@ void page_bases_close(struct page_bases *bases)
 	CHECK(bases->open_count > 0);
 	if (--bases->open_count == 0) {
 		free_groups(bases, UINT64_MAX);
-		bases->cached.end = 0;
+		bases->cached.end = bases->bypass_end = 0;
 	}
 	pthread_mutex_unlock(&bases->lock);
 }
@@ -276,6 +276,17 @@ void page_bases_write(struct page_bases *bases, uint64_t offset,
 		}
 		done += part.bytes;
 	}
+	pthread_mutex_unlock(&bases->lock);
+}
+
+void page_bases_bypass(struct page_bases *bases, uint64_t start, uint64_t end)
+{
+	if (bases->open_count == 0)
+		return;
+	pthread_mutex_lock(&bases->lock);
+	if (bases->bypass_end == 0 || start < bases->bypass_start)
+		bases->bypass_start = start;
+	bases->bypass_end = MAX(bases->bypass_end, end);
 	pthread_mutex_unlock(&bases->lock);
 }
 
@@ -385,21 +396,28 @@ static bool equals(const struct base *base, struct bytes page)
 static bool merge_bytes(const uint8_t *twin, struct bytes page,
 			uint8_t *content)
 {
+	bool is_clean = true;
+
 	for (size_t i = 0; i < page.bytes; i++) {
 		if (page.data[i] == twin[i])
 			continue;
-		if (content[i] != twin[i] && content[i] != page.data[i])
-			return false;
+		is_clean &= content[i] == twin[i] || content[i] == page.data[i];
 		content[i] = page.data[i];
 	}
-	return true;
+	return is_clean;
+}
+
+static bool is_bypassed(const struct page_bases *bases, uint64_t offset)
+{
+	return offset < bases->bypass_end &&
+	       offset + page_bytes() > bases->bypass_start;
 }
 
 enum outcome { PAGE_REPLACED, PAGE_MERGED, PAGE_CONFLICT };
 
 static enum outcome merge_page(struct page_bases *bases,
-			       const struct base *base, struct bytes page,
-			       uint8_t *content)
+			       const struct base *base, uint64_t offset,
+			       struct bytes page, uint8_t *content)
 {
 	/* The write ends at the kernel's size, which may be old. */
 	const bool is_unchanged =
@@ -407,20 +425,22 @@ static enum outcome merge_page(struct page_bases *bases,
 		equals(base, (struct bytes){content, page.bytes});
 	const bool is_unknown =
 		base->kind == BASE_NONE || base->kind == BASE_UNSURE;
+	const bool must_win = is_bypassed(bases, offset);
 
-	if (is_unchanged || (is_unknown && !bases->has_other_writer)) {
+	if (is_unchanged || (is_unknown && !bases->has_other_writer) ||
+	    (must_win && twin_of(base) == NULL)) {
 		memcpy(content, page.data, page.bytes);
 		return PAGE_REPLACED;
 	}
 	/* An attempt without an answer may have been applied. */
 	if (memcmp(content, page.data, page.bytes) == 0)
 		return PAGE_MERGED;
-	bases->has_other_writer = true;
-	if (twin_of(base) != NULL)
-		return merge_bytes(twin_of(base), page, content)
-			       ? PAGE_MERGED
-			       : PAGE_CONFLICT;
-	return equals(base, page) ? PAGE_MERGED : PAGE_CONFLICT;
+	bases->has_other_writer |= !must_win;
+	const bool is_clean = twin_of(base) != NULL ? merge_bytes(twin_of(base),
+								  page, content)
+						    : equals(base, page);
+
+	return is_clean || must_win ? PAGE_MERGED : PAGE_CONFLICT;
 }
 
 /* After a merge, the kernel's page lacks the other host's bytes. So it keeps
@@ -440,11 +460,11 @@ bool page_bases_merge(struct page_bases *bases,
 		const struct bytes page = page_of(merge->data, at);
 		struct base *now = find(bases, merge->offset + at);
 
-		outcome = merge_page(bases,
-				     write != NULL
-					     ? &write->pages[at / page_bytes()]
-					     : &none,
-				     page, merge->content + at);
+		outcome = merge_page(
+			bases,
+			write != NULL ? &write->pages[at / page_bytes()]
+				      : &none,
+			merge->offset + at, page, merge->content + at);
 		if (outcome == PAGE_REPLACED && now != NULL &&
 		    page.bytes == page_bytes())
 			now->version = MAX(now->version, merge->version);

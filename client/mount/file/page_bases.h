@@ -55,6 +55,10 @@ struct page_bases {
 	uint64_t trim_count;
 	bool is_trimming;
 	struct page_bases_cached cached;
+	/* The range of this host's writes that have passed the kernel's pages
+	 * by; bypass_end is 0 if there were none. */
+	uint64_t bypass_start;
+	uint64_t bypass_end;
 	struct page_bases_span alone;
 	_Atomic uint64_t *saved_version; /* outlasts the process */
 	/* The mount has changed the file under a directory delegation, and has
@@ -88,6 +92,11 @@ void page_bases_read(struct page_bases *bases, uint64_t offset,
  * without a check: a buffered write(2), or a delegated write. */
 void page_bases_write(struct page_bases *bases, uint64_t offset,
 		      struct bytes data);
+
+/* Records a write of this host that does not go through the kernel's pages, as
+ * with O_DIRECT. A base cannot tell it from another host's write. So the
+ * mapping wins each conflict in these pages, as on a local disk. */
+void page_bases_bypass(struct page_bases *bases, uint64_t start, uint64_t end);
 
 /* Records that the kernel drops the pages in this range, and zeroes the parts
  * of the pages at its ends. */

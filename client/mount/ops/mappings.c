@@ -42,6 +42,9 @@ void mappings_prepare_write(const struct change *change)
 		keep_old_pages_out(change);
 	else if (!handle_of(change)->direct && !(change->fi->flags & O_DIRECT))
 		page_bases_write(bases_of(change), write->offset, write->data);
+	else if (!(write->flags & COMMAND_APPEND))
+		page_bases_bypass(bases_of(change), write->offset,
+				  write->offset + write->data.bytes);
 }
 
 void mappings_finish_write(const struct change *change, enum rfs_err err)

@@ -114,6 +114,21 @@ static void an_unsure_page_fails_only_after_another_write(void **state)
 	}
 }
 
+static void the_mapping_wins_over_a_direct_write_of_its_host(void **state)
+{
+	(void)state;
+	page_bases_bypass(&bases, page.bytes, page.bytes + 1);
+	for (int is_bypassed = 0; is_bypassed < 2; is_bypassed++) {
+		page_bases_read(&bases, 0, page.bytes, page, READ_AT);
+		kernel[0]++;
+		cluster[0] = cluster[1] = 'd';
+		assert_int_equal(write_back(), is_bypassed);
+		page_bases_bypass(&bases, 0, 2);
+	}
+	assert_int_equal(cluster[0], kernel[0]);
+	assert_int_equal(cluster[1], 'd');
+}
+
 /* The file has this version when the mount's next process looks at it. */
 static bool survives_restart(uint64_t version)
 {
@@ -179,6 +194,7 @@ int main(void)
 		TEST(a_checksum_allows_only_an_unchanged_page),
 		TEST(own_writes_and_holes_are_no_conflict),
 		TEST(an_unsure_page_fails_only_after_another_write),
+		TEST(the_mapping_wins_over_a_direct_write_of_its_host),
 		TEST(an_inherited_page_fails_only_after_another_write),
 		TEST(a_foreign_change_ends_the_span),
 		TEST(a_read_during_a_drop_keeps_holes_in_doubt),
