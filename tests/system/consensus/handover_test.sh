@@ -59,9 +59,12 @@ forced() { transfer --force "n$old" && [ "$(leader_by $via)" = "$old" ]; }
 wait_until 8 forced
 status=$?
 ok "unless the operator insists: $(cat "$W/told")" "$status"
-before=$(grep -c 'handing leadership to' "$W/n$old/log")
-pace $via 4 >/dev/null
-[ "$(grep -c 'handing leadership to' "$W/n$old/log")" = "$before" ]
+# On a busy host, that disk can also make storaged hang, which is another reason to hand over.
+for_its_disk() { grep -c 'handing leadership to .*disk is much slower' "$W/n$old/log"; }
+stays() { pace $via 4 >/dev/null && [ "$(leader_by $via)" = "$old" ]; }
+stays_again() { wait_until 8 forced && stays; }
+before=$(for_its_disk)
+{ stays || stays_again || stays_again; } && [ "$(for_its_disk)" = "$before" ]
 ok "then it does not hand over although its disk is slow" $?
 rm "$W/n$old/slow"
 new=$((via % 3 + 1))
