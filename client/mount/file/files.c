@@ -1027,7 +1027,7 @@ unsigned int files_resume(struct files *files, struct raftfs *fs)
 		CHECK(file != NULL);
 		file->users = 1;
 		file->is_bypassed = true;
-		/* A later version may then be this mount's own work. */
+		/* Unfinished changes may have raised the file's version. */
 		if (record->is_dirty || requests_have_left_change())
 			record->known_version = 0;
 		lost_count += !write_cache_resume(&file->cache);

@@ -55,8 +55,8 @@ struct page_bases {
 	uint64_t trim_count;
 	bool is_trimming;
 	struct page_bases_cached cached;
-	/* The range of this host's writes that have passed the kernel's pages
-	 * by; bypass_end is 0 if there were none. */
+	/* The range of this host's writes that have bypassed the kernel's
+	 * pages; bypass_end is 0 if there were none. */
 	uint64_t bypass_start;
 	uint64_t bypass_end;
 	struct page_bases_span alone;

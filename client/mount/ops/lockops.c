@@ -244,8 +244,8 @@ void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	};
 	const struct handle *handle = opens_object(fi->fh);
 
-	/* The next program builds an index anew, so a loss needs no mark (Q14).
-	 */
+	/* SQLite and LMDB take such a lock on their shared memory. They rebuild
+	 * that file, so its lost pages need no mark (Q14). */
 	if (handle != NULL && lock->l_type == F_RDLCK &&
 	    walindex_kind_of(&asked.lock) != WALINDEX_NONE)
 		handle->file->cache.saved->is_index = true;

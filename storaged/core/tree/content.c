@@ -64,7 +64,7 @@ static enum rfs_err may_resize(struct apply *a, const struct inode *inode)
 
 static void resize(struct apply *a, struct inode *inode, uint64_t size_bytes)
 {
-	/* A writer accepts a loss in this way (Q14). */
+	/* Setting the present size accepts zeros for lost data (Q14). */
 	if (size_bytes == inode->size_bytes)
 		inode->traits &= ~(uint64_t)INODE_HAS_LOSS;
 	if (size_bytes == 0)
