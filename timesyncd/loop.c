@@ -200,6 +200,20 @@ static void host_warned_by(void *ctx, uint32_t peer)
 		step_tick(daemon);
 }
 
+static uint32_t host_reader_s(void *ctx)
+{
+	const struct daemon *daemon = ctx;
+
+	return polling_reader_s(daemon->timesync, clock_raw_ns());
+}
+
+static void host_read_for(void *ctx, uint32_t for_s)
+{
+	struct daemon *daemon = ctx;
+
+	polling_note_reader(daemon->timesync, for_s, clock_raw_ns());
+}
+
 /* The round trip without the time that the peer took to answer. The peer's
  * stamps are not checked yet, and may be any numbers. */
 static void count_round_trip(struct daemon *daemon,
@@ -389,6 +403,9 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 		step_core(daemon, &(struct timesync_event){
 					  .type = TIMESYNC_EV_DEMAND,
 					  .busy = daemon->demand.busy});
+	if (daemon->demand.has_readers || daemon->clockbound.segment != NULL)
+		polling_note_reader(daemon->timesync, POLLING_READER_S,
+				    daemon->last.raw_ns);
 	if (shown_look(&daemon->shown, timesync_clock(daemon->layers.timeline)))
 		step_publish(daemon);
 	if (daemon->steer.sysclock.hurry)
@@ -689,6 +706,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.voted = host_voted,
 		.warns = host_warns,
 		.warned_by = host_warned_by,
+		.reader_s = host_reader_s,
+		.read_for = host_read_for,
 		.replied = host_replied,
 		.refined = host_refined,
 		.wants_follow_up = host_wants_follow_up,

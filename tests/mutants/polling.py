@@ -24,6 +24,12 @@ MUTANTS = {
     'polling-configured': (POLLING, 'if (poll_ns > 0)', 'if (poll_ns < 0)'),
     'polling-restart': ('timesyncd/core/state.c', '< POLLING_RESTART_GAP_NS',
                         '< POLLING_RESTART_GAP_NS / 3600'),
+    'polling-reader': (POLLING, 'MIN(interval_ns, POLLING_READ_NS)', 'MIN(interval_ns, POLLING_MOST_NS)'),
+    'polling-reader-at-once': (POLLING, '(raw_ns < t->read_until_ns &&', '(raw_ns < 0 &&'),
+    'polling-reader-echo': (POLLING, '/ NS_PER_SEC - 1, 0)', '/ NS_PER_SEC, 0)'),
+    'polling-pause': (STEP, 'polling_note_pause(t, raw_ns);', ''),
+    'polling-pause-habit': (POLLING, 'if (relapse_is_habit(&t->relapse, raw_ns))', 'if (raw_ns < 0)'),
+    'polling-confirm': (POLLING, 'return t->utc.wild &&', 'return false &&'),
 }
 
 ASKED = {name: 'timesyncd/core/utc_test' for name in MUTANTS}

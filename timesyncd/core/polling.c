@@ -28,6 +28,9 @@
  * warning into its requests to the other nodes. It does so for this long, so
  * that the warning also arrives if a request is lost and repeated. */
 #define WARNING_NS (3 * NS_PER_SEC)
+/* The requests to each server after a pause of the machine. The first gives the
+ * time, and the others give the rate. */
+#define PAUSE_REQUESTS 3u
 
 bool polling_is_public_address(const uint8_t *address, size_t bytes)
 {
@@ -90,6 +93,7 @@ static void rest(struct timesync *t)
 			t->peers[i].claim.valid = false;
 			t->peers[i].misses = 0;
 			t->peers[i].schedule.reach = 0;
+			t->peers[i].polling.early_count = 0;
 		}
 }
 
@@ -161,6 +165,30 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
 	return true;
 }
 
+/* -- pauses and readers ---------------------------------------------------- */
+
+void polling_note_pause(struct timesync *t, int64_t raw_ns)
+{
+	if (relapse_is_habit(&t->relapse, raw_ns))
+		return;
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		t->peers[i].polling.early_count = PAUSE_REQUESTS;
+}
+
+void polling_note_reader(struct timesync *t, uint32_t for_s, int64_t raw_ns)
+{
+	t->read_until_ns =
+		MAX(t->read_until_ns,
+		    raw_ns + MIN(for_s, POLLING_READER_S) * NS_PER_SEC);
+}
+
+/* Takes a second off, for the way of the request. Otherwise two hosts could
+ * keep each other's count from running out. */
+uint32_t polling_reader_s(const struct timesync *t, int64_t raw_ns)
+{
+	return (uint32_t)MAX((t->read_until_ns - raw_ns) / NS_PER_SEC - 1, 0);
+}
+
 /* -- the interval ---------------------------------------------------------- */
 
 /* Returns the longest polling interval at which the agreeing public servers can
@@ -211,6 +239,8 @@ static int64_t next_interval_ns(struct timesync *t, int64_t raw_ns)
 	interval_ns = MIN(interval_ns, wander_limit_ns(t));
 	if (t->config.public_interval_ns > 0)
 		interval_ns = MIN(interval_ns, t->config.public_interval_ns);
+	if (raw_ns < t->read_until_ns)
+		interval_ns = MIN(interval_ns, POLLING_READ_NS);
 	interval_ns = MAX(interval_ns, POLLING_LEAST_NS);
 	if (!t->utc.backed)
 		interval_ns *= nodes_heard(t);
@@ -228,6 +258,19 @@ static bool has_public(const struct timesync *t)
 	return false;
 }
 
+/* Returns true if the present interval must be shortened at once: the last
+ * round has shown that our rate has changed, or a reader has appeared. */
+static bool is_too_long(const struct timesync *t, int64_t raw_ns)
+{
+	const struct polling *polling = &t->polling;
+
+	return polling->interval_ns / 4 >
+		       MAX(wander_limit_ns(t), POLLING_LEAST_NS) ||
+	       (raw_ns < t->read_until_ns &&
+		polling->interval_ns >
+			POLLING_READ_NS + POLLING_READ_NS / JITTER_PARTS);
+}
+
 void polling_update(struct timesync *t, int64_t raw_ns)
 {
 	struct polling *polling = &t->polling;
@@ -238,11 +281,7 @@ void polling_update(struct timesync *t, int64_t raw_ns)
 		rest(t);
 	else if (!polling->asking && !awaits_nodes(t, raw_ns))
 		begin_asking(t, raw_ns);
-	/* Shorten the interval at once if the last round has shown that our
-	 * rate has changed. */
-	if (polling->asking && t->utc.backed &&
-	    polling->interval_ns / 4 >
-		    MAX(wander_limit_ns(t), POLLING_LEAST_NS))
+	if (polling->asking && t->utc.backed && is_too_long(t, raw_ns))
 		polling->interval_ns = next_interval_ns(t, raw_ns);
 	if (!polling->asking ||
 	    raw_ns < polling->round_ns + polling->interval_ns)
@@ -264,6 +303,15 @@ static int64_t start_wait_ns(const struct peer *peer, int64_t gap_ns)
 		return gap_ns;
 	return doubled(gap_ns, MAX(peer->polling.start_count, 2) - 2,
 		       POLLING_LEAST_NS);
+}
+
+/* Returns true if a large step of UTC waits for a second answer (utc.h), and
+ * the server has not been asked since the step was seen. */
+static bool must_confirm(const struct timesync *t, const struct peer *peer)
+{
+	return t->utc.wild && peer->misses == 0 &&
+	       peer->schedule.sent_ns < t->utc.wild_since_ns &&
+	       !relapse_is_habit(&t->utc.steps, t->utc.wild_since_ns);
 }
 
 int64_t polling_interval_ns(const struct timesync *t, const struct peer *peer)
@@ -289,6 +337,9 @@ int64_t polling_due_ns(const struct timesync *t, uint32_t index)
 		return INT64_MAX;
 	if (peer->schedule.asked == 0)
 		return polling->since_ns;
+	if (server->kissed_ns == 0 &&
+	    (server->early_count > 0 || must_confirm(t, peer)))
+		return sent_ns + gap_ns;
 	if (server->start_count < POLLING_START_REQUESTS &&
 	    server->kissed_ns == 0)
 		return sent_ns + start_wait_ns(peer, gap_ns);
@@ -313,6 +364,7 @@ void polling_sent(struct peer *peer)
 	struct polling_server *server = &peer->polling;
 
 	server->urgent = false;
+	server->early_count -= server->early_count > 0;
 	if (server->start_count < POLLING_START_REQUESTS)
 		server->start_count++;
 	else if (peer->misses >= REFERENCE_SILENT_MISSES)

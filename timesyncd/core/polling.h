@@ -17,6 +17,11 @@
  *  - Later rounds are 64 to 1024 s apart. The interval is as long as the
  *    wander of our clock, the noise of the path and the number of servers
  *    allow, but no longer than a configured interval.
+ *  - While a program on any host reads the bound, rounds are at most 128 s
+ *    apart. Each request to a node or relay says for how long that still holds.
+ *  - A reported pause of the machine allows three requests, 2 s apart. A large
+ *    step of UTC allows one, to confirm it. Neither holds once it is a habit
+ *    (relapse.h).
  *  - A server with peer_poll_ns has rounds of its own, at exactly that
  *    interval.
  *  - A silent server gets two retries after 64 s, then ever fewer.
@@ -39,6 +44,10 @@
 #define POLLING_MOST_NS	       (1024 * NS_PER_SEC)
 #define POLLING_START_REQUESTS 7u
 #define POLLING_RESTART_GAP_NS (3600 * NS_PER_SEC)
+/* The longest interval while a program reads the bound, and for how many
+ * seconds after its last use a reader still counts. */
+#define POLLING_READ_NS	 (128 * NS_PER_SEC)
+#define POLLING_READER_S 600u
 /* A public server's last answer stays valid for this long, unless requests go
  * unanswered meanwhile. */
 #define POLLING_PATIENCE_NS (2 * POLLING_MOST_NS + 4 * POLLING_LEAST_NS)
@@ -54,6 +63,9 @@ struct polling_server {
 	uint32_t start_count;
 	/* The number of requests since the server fell silent. */
 	uint32_t silent_count;
+	/* The number of requests that may still be sent out of turn, after a
+	 * pause of the machine. */
+	uint32_t early_count;
 	/* Raw time at which the initial burst was last repeated; 0 if it never
 	 * was. */
 	int64_t restarted_ns;
@@ -101,6 +113,17 @@ bool polling_warns(const struct timesync *t, int64_t raw_ns);
 /* Call when a request of node `id` warned us that its bound for UTC was wrong.
  * Returns true if the core must get a TIMESYNC_EV_TICK at once. */
 bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns);
+
+/* Call when the host has reported a suspend, pause or restore, after the core
+ * has dropped its measurements. */
+void polling_note_pause(struct timesync *t, int64_t raw_ns);
+
+/* Records that a program reads the bound for the next for_s seconds, at most
+ * POLLING_READER_S. The program runs here, or on a host that has asked us. */
+void polling_note_reader(struct timesync *t, uint32_t for_s, int64_t raw_ns);
+
+/* Returns the for_s that our requests pass on; 0 if nobody reads the bound. */
+uint32_t polling_reader_s(const struct timesync *t, int64_t raw_ns);
 
 /* Returns the raw time of the next request to the public server
  * t->peers[index]; INT64_MAX while this node does not ask. */

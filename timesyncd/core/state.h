@@ -46,6 +46,9 @@ struct timesync {
 	bool budget_spent;
 	struct utc utc;
 	struct polling polling;
+	/* Raw time until which a program on some host counts as a reader of the
+	 * bound (polling.h). */
+	int64_t read_until_ns;
 
 	/* True if `truth` holds our last proven interval for the time in this
 	 * epoch. */

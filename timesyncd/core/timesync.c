@@ -474,6 +474,7 @@ void timesync_step(struct timesync *t, const struct timesync_event *event,
 		break;
 	case TIMESYNC_EV_DISRUPTION:
 		forget_clock(t, raw_ns, "suspend, pause or clock step");
+		polling_note_pause(t, raw_ns);
 		break;
 	case TIMESYNC_EV_ASK_ALL:
 		t->asks_all = event->all;

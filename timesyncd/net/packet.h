@@ -16,6 +16,7 @@
 /* The fields of a received TimeRequest that the server acts on. */
 struct packet_flags {
 	bool follow_up, warns, unsynced;
+	uint32_t reader_s; /* core/polling.h */
 	bool has_ballot;
 	struct meshdate_ballot ballot;
 };
@@ -25,7 +26,7 @@ struct packet_flags {
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
 		    uint64_t last_nonce, int64_t last_elapsed_ns,
-		    bool follow_up, bool warns,
+		    bool follow_up, bool warns, uint32_t reader_s,
 		    const struct meshdate_ballot *ballot);
 
 /* Writes a follow-up packet, without the MAC. t3_ns is the kernel's departure

@@ -276,6 +276,7 @@ static void send_request(struct peer_link *link)
 		       link->last_nonce, link->last.t4_ns - link->last.t1_ns,
 		       link->asks_follow_up,
 		       host->warns != NULL && host->warns(host->ctx),
+		       host->reader_s != NULL ? host->reader_s(host->ctx) : 0,
 		       host->ballot != NULL ? host->ballot(host->ctx) : NULL);
 	auth_seal(&link->auth, &head, packet);
 	/* Last: T1 is not in the packet, so its making costs no accuracy. */
@@ -417,6 +418,8 @@ static void on_request(struct peer_link *link,
 	send_reply(link, head, t2_ns);
 	if (flags.warns && peers->host.warned_by != NULL)
 		peers->host.warned_by(peers->host.ctx, link->id);
+	if (peers->host.read_for != NULL)
+		peers->host.read_for(peers->host.ctx, flags.reader_s);
 	if (peers->host.voted != NULL)
 		peers->host.voted(peers->host.ctx, link->id,
 				  flags.has_ballot ? &flags.ballot : NULL,

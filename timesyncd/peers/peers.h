@@ -44,6 +44,11 @@ struct peers_host {
 	 * warning (core/polling.h). Both may be NULL. */
 	bool (*warns)(void *ctx);
 	void (*warned_by)(void *ctx, uint32_t peer);
+	/* Each request says for how many seconds a program counts as a reader
+	 * of the bound (core/polling.h). reader_s() gives our number, and
+	 * read_for() reports that of an arriving request. Both may be NULL. */
+	uint32_t (*reader_s)(void *ctx);
+	void (*read_for)(void *ctx, uint32_t for_s);
 	/* Standalone nodes send a vote on the date, a ballot, in each request
 	 * (core/meshdate.h). ballot() gives our vote. voted() reports each
 	 * arriving request, with its vote or NULL. Both may be NULL. */

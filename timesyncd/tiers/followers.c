@@ -554,6 +554,8 @@ static void serve(struct followers *f, const struct request *request,
 	} else if (body != NULL && body->host != NULL &&
 		   distributed_fs__tier_body__get_packed_size(body) <=
 			   REPORT_BYTES_MAX) {
+		if (f->host.read_for != NULL)
+			f->host.read_for(f->host.ctx, body->reader_s);
 		f->counters.following += session->report == NULL;
 		tierpacket_free(session->report);
 		session->report = body;

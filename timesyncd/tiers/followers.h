@@ -40,6 +40,8 @@ struct followers_host {
 	 * returns the cluster's own time. NULL if that never happens. */
 	const bool *lacks_utc;
 	struct follower_offer (*offer)(void *ctx);
+	/* Reports a request's field reader_s (core/polling.h). May be NULL. */
+	void (*read_for)(void *ctx, uint32_t for_s);
 	/* Fills this host's row for `raftfs clock tree`; the row's texts are
 	 * borrowed. */
 	void (*describe)(void *ctx, DistributedFs__TimeHost *host);

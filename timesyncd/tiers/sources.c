@@ -135,6 +135,8 @@ static void send_question(struct question *question)
 		s->host.describe(s->host.ctx, &self);
 		self.name = self.address = (char *)protobuf_c_empty_string;
 		body.host = &self;
+		if (s->host.reader_s != NULL)
+			body.reader_s = s->host.reader_s(s->host.ctx);
 	}
 	body.place = question->place;
 	body.has_members = question == &link->fetch;

@@ -46,6 +46,8 @@ struct sources_host {
 	/* Fills this host's row for `raftfs clock tree`; the row's texts are
 	 * borrowed. */
 	void (*describe)(void *ctx, DistributedFs__TimeHost *host);
+	/* Gives a request's field reader_s (core/polling.h). May be NULL. */
+	uint32_t (*reader_s)(void *ctx);
 	void (*send)(void *ctx, const uint8_t *packet, size_t bytes,
 		     const struct sockaddr_storage *to, socklen_t to_bytes,
 		     bool stamped);

@@ -1,5 +1,6 @@
 /* The wiring between the socket, the two sides of tierpacket.h and the cores.
  */
+#include "timesyncd/core/polling.h"
 #include "timesyncd/tiers/tiers.h"
 
 #include <inttypes.h>
@@ -142,6 +143,20 @@ static void describe(void *ctx, DistributedFs__TimeHost *host)
 			followers_counters(tiers->followers).following;
 	describe_source(tiers, parent != NULL ? parent->id : offer.carrier,
 			host);
+}
+
+static uint32_t reader_s(void *ctx)
+{
+	const struct tiers *tiers = ctx;
+
+	return polling_reader_s(tiers->host.timesync, clock_raw_ns());
+}
+
+static void read_for(void *ctx, uint32_t for_s)
+{
+	struct tiers *tiers = ctx;
+
+	polling_note_reader(tiers->host.timesync, for_s, clock_raw_ns());
 }
 
 /* -- the socket ------------------------------------------------------------ */
@@ -564,6 +579,7 @@ void tiers_configure(struct tiers *tiers, const struct config *file,
 		.stance = own_stance,
 		.lacks_utc = &tiers->host.fallback->lost,
 		.offer = own_offer,
+		.read_for = read_for,
 		.describe = describe,
 		.send = send_packet,
 	};
@@ -599,6 +615,7 @@ struct tiers *tiers_new(const struct tiers_host *host)
 		.ctx = tiers,
 		.describe = describe,
 		.send = send_packet,
+		.reader_s = reader_s,
 		.refined = on_refined,
 		.heard = on_heard,
 		.missed = on_missed,

@@ -530,7 +530,8 @@ static void a_ballot_may_hold_any_numbers(void **state)
 		struct meshdate date;
 		int64_t to_ns;
 
-		packet_request(packet, &head, -1, 1, -1, true, true, &sent);
+		packet_request(packet, &head, -1, 1, -1, true, true, UINT32_MAX,
+			       &sent);
 		assert_int_equal(packet_parse_request(packet, &head, &got),
 				 RFS_ERR_OK);
 		assert_true(got.has_ballot && got.ballot.saw_past);

@@ -927,6 +927,114 @@ static void so_does_a_server_that_steps_now_and_then(void **state)
 	assert_in_range(count, 10, 50 + POLLING_START_REQUESTS);
 }
 
+static uint32_t requests_while_read(int64_t for_ns)
+{
+	uint32_t count = 0;
+
+	for (int64_t gone_ns = 0; gone_ns < for_ns; gone_ns += 10 * S) {
+		polling_note_reader(w.nodes[0].core, POLLING_READER_S,
+				    raw_of(0));
+		count += requests_in(10 * S);
+	}
+	return count;
+}
+
+static void a_reader_gets_a_round_every_128_s(void **state)
+{
+	(void)state;
+	plan_public(1, 1);
+	begin();
+	run(9000 * S);
+	while (requests_in(10 * S) == 0)
+		continue;
+	assert_int_equal(requests_in(200 * S), 0);
+	assert_int_equal(requests_while_read(10 * S), 1);
+	w.widest_ns = 0;
+	assert_in_range(requests_while_read(1300 * S), 9, 11);
+	assert_in_range(w.widest_ns, 0, 35 * NS_PER_MS);
+	run(POLLING_READER_S * S + POLLING_READ_NS);
+	assert_in_range(requests_in(2200 * S), 2, 3);
+}
+
+/* The requests take 0.9 s, and the first claims a reader for ever. */
+static void nodes_do_not_keep_each_others_reader_alive(void **state)
+{
+	uint32_t for_s = UINT32_MAX, hops = 0;
+
+	(void)state;
+	plan_public(2, 1);
+	begin();
+	for (; for_s > 0; hops++) {
+		const uint32_t n = hops % 2;
+
+		assert_in_range(hops, 0, 2 * POLLING_READER_S);
+		w.now_ns += 900 * NS_PER_MS;
+		polling_note_reader(w.nodes[n].core, for_s, raw_of(n));
+		for_s = polling_reader_s(w.nodes[n].core, raw_of(n));
+	}
+	assert_true(hops > POLLING_READER_S / 2);
+}
+
+/* The raw clock stands still for for_ns. */
+static void pause_first(int64_t for_ns, bool noticed)
+{
+	w.now_ns += for_ns;
+	w.nodes[0].raw_ahead_ns -= for_ns;
+	w.nodes[0].tick_ns += for_ns;
+	if (noticed)
+		step(0,
+		     (struct timesync_event){.type = TIMESYNC_EV_DISRUPTION});
+}
+
+static void each_noticed_pause_allows_three_requests(void **state)
+{
+	(void)state;
+	plan_public(1, 1);
+	begin();
+	for (int i = 0; i < 4; i++) {
+		run(300 * S);
+		pause_first(60 * S, true);
+		run(3 * S);
+		assert_int_equal(count_of(TIMESYNC_SYNCED), 1);
+		if (i > 0)
+			assert_in_range(requests_in(60 * S), 1, 2);
+	}
+	assert_int_equal(w.wrong, 0);
+}
+
+static void a_machine_that_keeps_pausing_causes_no_flood(void **state)
+{
+	uint32_t count = 0;
+
+	(void)state;
+	plan_public(1, 1);
+	begin();
+	run(200 * S);
+	for (int i = 0; i < 64; i++) {
+		pause_first(S, true);
+		count += requests_in(10 * S);
+	}
+	assert_in_range(count, 10, 19 + POLLING_START_REQUESTS);
+}
+
+static void an_unnoticed_pause_ends_with_the_next_round(void **state)
+{
+	(void)state;
+	plan_public(1, 3);
+	begin();
+	for (int i = 0; i < 3; i++) {
+		run(500 * S);
+		pause_first(60 * S, false);
+		while (requests_in(S) == 0)
+			continue;
+		run(UTC_CONFIRM_NS + S);
+		w.wrong = 0;
+		assert_int_equal(count_of(TIMESYNC_SYNCED), 1);
+		run(S);
+		assert_int_equal(w.wrong, 0);
+	}
+}
+
 static void a_falseticker_stays_one_while_intervals_widen(void **state)
 {
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
@@ -1149,6 +1257,11 @@ int main(void)
 		cmocka_unit_test(
 			a_server_that_keeps_stepping_gets_one_start_an_hour),
 		cmocka_unit_test(so_does_a_server_that_steps_now_and_then),
+		cmocka_unit_test(a_reader_gets_a_round_every_128_s),
+		cmocka_unit_test(nodes_do_not_keep_each_others_reader_alive),
+		cmocka_unit_test(each_noticed_pause_allows_three_requests),
+		cmocka_unit_test(a_machine_that_keeps_pausing_causes_no_flood),
+		cmocka_unit_test(an_unnoticed_pause_ends_with_the_next_round),
 		cmocka_unit_test(a_falseticker_stays_one_while_intervals_widen),
 		cmocka_unit_test(a_node_checks_a_relay_that_contradicts_it),
 		cmocka_unit_test(

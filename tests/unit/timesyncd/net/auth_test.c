@@ -50,7 +50,7 @@ static struct timepacket_head sealed(const struct auth *auth,
 		.nonce = 0x1122334455667788,
 	};
 
-	packet_request(packet, &head, 42, 0, 0, false, false, NULL);
+	packet_request(packet, &head, 42, 0, 0, false, false, 0, NULL);
 	auth_seal(auth, &head, packet);
 	return head;
 }
