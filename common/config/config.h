@@ -206,6 +206,10 @@ struct config {
 		uint16_t serve_ntp;
 		bool serve_local;
 		bool discipline_system_clock;
+		/* Each flag is true if a configuration file sets the option. It
+		 * then also limits the steps of a clock that is behind, or has
+		 * just started. */
+		bool step_threshold_set, step_limit_set;
 		int64_t step_threshold_ns;
 		int32_t step_limit; /* -1 for no limit */
 		int64_t max_change_ns; /* 0 for no limit */

@@ -296,6 +296,10 @@ size_t option_set_offset(const struct option *option)
 		return offsetof(struct config, time_sync.max_rtt_set);
 	case offsetof(struct config, time_sync.max_slew_ppm):
 		return offsetof(struct config, time_sync.max_slew_set);
+	case offsetof(struct config, time_sync.step_threshold_ns):
+		return offsetof(struct config, time_sync.step_threshold_set);
+	case offsetof(struct config, time_sync.step_limit):
+		return offsetof(struct config, time_sync.step_limit_set);
 	case offsetof(struct config, storage.reserve_bytes):
 		return offsetof(struct config, storage.reserve_set);
 	default:

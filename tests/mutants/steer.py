@@ -31,6 +31,12 @@ BY_UNIT_TEST = {
     'steer-at-once': (SYSCLOCK, 'distance_ns(proven, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
     'steer-no-date': (SYSCLOCK, '!evidence_is_date(aim->line.asof_ns + aim->line.offset_ns)', 'false'),
     'steer-vote-first': (SYSCLOCK, 'units_add_sat(s->wrong_ns, aim->wait.ns)', 's->wrong_ns + 0 * aim->wait.ns'),
+    'steer-forward-unproven': (SYSCLOCK, 'MIN(MAX(wall_ns, now.low_ns), now.high_ns) - wall_ns', 'away_ns'),
+    'steer-forward-back': (SYSCLOCK, 's->proven_ns > behind_ns', 'llabs(s->proven_ns) > behind_ns'),
+    'steer-forward-wild': (SYSCLOCK, 'behind_ns && !is_aim_wild(s, s->away_ns)', 'behind_ns'),
+    'steer-forward-unasked': (SYSCLOCK, 'config->steps_forward &&', ''),
+    'steer-never-settled': (SYSCLOCK, 'llabs(s->away_ns) <= SYSCLOCK_RIGHT_NS', 'false'),
+    'steer-unsettled-doubt': (SYSCLOCK, '&& aim->wait.ns == 0', '&& aim != NULL'),
     'steer-own-jump': (SYSCLOCK, 's->own_ns = units_add_sat(s->own_ns, jump_ns);', ''),
     'steer-break': (SYSCLOCK, 'aim->breaks != s->aim_breaks', 'false'),
     'steer-break-excuses': (SYSCLOCK, '!s->too_far || !is_aim_wild(s, s->away_ns)', 'true'),
@@ -67,9 +73,17 @@ BY_POLICIES = {
     'policy-slew': (SYSCLOCK, '(double)s->config.hurry_ppb', 'SYSCLOCK_SLEW_FAST_PPB'),
 }
 
-MUTANTS = SIMULATED | BY_UNIT_TEST | BY_STANCES | BY_WEIGHING | BY_POLICIES
+BY_RECOVERY = {
+    'recovery-limit-set': ('timesyncd/step.c', '!daemon->config.time_sync.step_limit_set &&', ''),
+    'recovery-same-port': ('timesyncd/core/upstream.c', 'return moves;', 'return false;'),
+    'recovery-restless-port': ('timesyncd/references/references.c', 'upstream_hear(&server->upstream);', ''),
+    'recovery-reader-of-node': ('timesyncd/net/packet.c', 'request.reader_s = reader_s;', '(void)reader_s;'),
+}
+
+MUTANTS = SIMULATED | BY_UNIT_TEST | BY_STANCES | BY_WEIGHING | BY_POLICIES | BY_RECOVERY
 ASKED = (dict.fromkeys(SIMULATED, 'timesyncd/core/aim_test') |
          dict.fromkeys(BY_UNIT_TEST, 'timesyncd/core/sysclock_test') |
          dict.fromkeys(BY_STANCES, 'timesyncd/core/standing_test') |
          dict.fromkeys(BY_WEIGHING, 'common/evidence_test') |
+         dict.fromkeys(BY_RECOVERY, 'sim/clock/recovery_test') |
          dict.fromkeys(BY_POLICIES, 'sim/clock/policy_test'))

@@ -104,6 +104,7 @@ PLAIN_IN_CI = (
     "tests/unit/storaged/core/record/",
     "tests/unit/timesyncd/core/",
     "tests/sim/clock/policy_test",
+    "tests/sim/clock/recovery_test",
     # These programs leave something out under the sanitizer.
     "tests/unit/storaged/core/halts_test",
     "tests/unit/proto/block_test",

@@ -257,12 +257,13 @@ sim-speed: $B/raftfs-sim
 all: $B/raftfs-clocksim
 SITE_OBJS := $(filter $B/tests/sim/clock/site% %/oracle.o,$(call objs,tests/sim/clock))
 $B/tests-clocksim.a: $(filter-out %/main.o %_test.o $(SITE_OBJS),$(call objs,tests/sim/clock))
-$(filter-out %/policy_test,$(filter $B/tests/sim/clock/%,$(TEST_BIN))): $B/tests-clocksim.a $B/tests-sim.a
+SITE_TESTS := $B/tests/sim/clock/policy_test $B/tests/sim/clock/recovery_test
+$(filter-out $(SITE_TESTS),$(filter $B/tests/sim/clock/%,$(TEST_BIN))): $B/tests-clocksim.a $B/tests-sim.a
 # Whole hosts on a simulated kernel: tests/sim/clock/site.h. They replace some of the
 # functions that tests-sim.a replaces, so no program links both.
 $B/tests-site.a: $(SITE_OBJS) $B/tests/unit/storaged/memkv.o
-$B/tests/sim/clock/policy_test: $B/tests-site.a
-$B/tests/sim/clock/policy_test: private LIBS += $(shell \
+$(SITE_TESTS): $B/tests-site.a
+$(SITE_TESTS): private LIBS += $(shell \
 	sed -n 's/^REPLACE(\([a-z0-9_]*\), .*);$$/-Wl,--wrap=\1/p' tests/sim/clock/site*.c)
 $B/raftfs-clocksim: $B/tests/sim/clock/main.o $B/tests-clocksim.a \
 		$B/tests-sim.a $B/raftd-core.a $B/timesyncd-core.a $B/common.a

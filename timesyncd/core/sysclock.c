@@ -248,6 +248,24 @@ static bool needs_repair(const struct sysclock *s)
 	       !is_aim_wild(s, s->away_ns);
 }
 
+/* Returns true if the options allow a step for the difference s->away_ns. */
+static bool is_step_allowed(const struct sysclock *s, const struct aim *aim)
+{
+	const struct sysclock_config *config = &s->config;
+	const bool unsettled = !s->start.settled && aim->wait.ns == 0 &&
+			       config->unsettled_ns != 0 &&
+			       llabs(s->proven_ns) > config->unsettled_ns;
+	const int64_t behind_ns =
+		unsettled ? 0 :
+			    MAX(config->step_threshold_ns, SYSCLOCK_WRONG_NS);
+
+	if (config->steps_forward && s->proven_ns > behind_ns &&
+	    !is_aim_wild(s, s->away_ns))
+		return true;
+	return (unsettled || llabs(s->away_ns) > config->step_threshold_ns) &&
+	       (may_step(s) || needs_repair(s));
+}
+
 /* Returns true if a step back of the host's clock must wait for a new
  * measurement. Somebody has set the clock ahead of the time that we follow
  * (`aim`), and may be right. If the machine was paused unnoticed, `aim` is
@@ -257,22 +275,23 @@ static bool may_follow_pause(const struct sysclock *s, const struct aim *aim)
 	return s->away_ns < 0 && aim->measured_ns < s->start.set_ns;
 }
 
-/* Returns true if the host's clock must be stepped by away_ns, instead of being
+/* Returns true if the host's clock must be stepped by s->away_ns, instead of being
  * slewed. Also counts the clock's updates, because the option step_limit may
  * allow steps only in the first few. */
-static bool takes_step(struct sysclock *s, const struct aim *aim,
-		       int64_t away_ns)
+static bool takes_step(struct sysclock *s, const struct aim *aim)
 {
 	if (doubt_of(s, aim) != NULL || s->leaping || may_follow_pause(s, aim))
 		return false;
 	if (aim->kind == AIM_UTC && !s->start.had_utc) {
 		s->start.had_utc = true;
 		s->start.updates = 0;
+		s->start.settled = false;
 	}
 
-	const bool steps = llabs(away_ns) > s->config.step_threshold_ns &&
-			   (may_step(s) || needs_repair(s));
+	const bool steps = is_step_allowed(s, aim);
 
+	s->start.settled |=
+		s->astray_ns == 0 && llabs(s->away_ns) <= SYSCLOCK_RIGHT_NS;
 	if (steps || s->start.updates == 0 ||
 	    aim->measured_ns - s->start.updated_ns >= SYSCLOCK_UPDATE_NS) {
 		s->start.updates++;
@@ -316,7 +335,7 @@ const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim,
 {
 	const char *doubt = doubt_of(s, aim);
 	const bool is_large = llabs(s->away_ns) > s->config.step_threshold_ns;
-	const bool steps = is_large && (may_step(s) || needs_repair(s));
+	const bool steps = is_step_allowed(s, aim);
 	const double wait_s = ((double)waits_until_ns(s, aim) -
 			       (double)s->raw_ns + LOOK_LATEST_NS) / 1e9;
 	char span[32];
@@ -443,8 +462,9 @@ void sysclock_follow(struct sysclock *s, const struct aim *aim, int64_t raw_ns,
 	}
 
 	away_ns = interval_middle_ns(now) - wall_ns;
+	s->proven_ns = MIN(MAX(wall_ns, now.low_ns), now.high_ns) - wall_ns;
 	note_away(s, aim, away_ns);
-	if (takes_step(s, aim, away_ns)) {
+	if (takes_step(s, aim)) {
 		step_ns = away_ns;
 		s->wall_ns = wall_ns += step_ns;
 		s->own_ns = away_ns = 0;
@@ -469,6 +489,7 @@ void sysclock_was_set(struct sysclock *s)
 
 void sysclock_was_stopped(struct sysclock *s)
 {
+	s->start.settled = false;
 	if (!s->too_far || !is_aim_wild(s, s->away_ns))
 		s->astray_ns = s->raw_ns + 1;
 }

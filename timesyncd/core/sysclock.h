@@ -19,6 +19,15 @@
  * difference beyond max_change is left alone if the aim has jumped, and stepped
  * if this host's clock has jumped.
  *
+ * Two additions make a clock right within seconds. Both count only the part of
+ * the difference that the aim's interval proves.
+ *
+ *  - A clock that is over SYSCLOCK_WRONG_NS behind is stepped at any time
+ *    (steps_forward). No program sees time go back by that.
+ *  - A clock is "unsettled" from a start or a noticed pause until it has been
+ *    within SYSCLOCK_RIGHT_NS. Meanwhile unsettled_ns is the threshold for
+ *    both kinds of step.
+ *
  * The rule applies only once the aim is certain: UTC while it is measured, and
  * the cluster's time after aim->wait. Until then, a clock that is over
  * SYSCLOCK_WRONG_NS off keeps its rate.
@@ -46,6 +55,7 @@
 #define SYSCLOCK_SLEW_FAST_PPB 50000000
 #define SYSCLOCK_FAR_NS	       NS_PER_MS
 #define SYSCLOCK_NEAR_NS       (10 * NS_PER_US)
+#define SYSCLOCK_RIGHT_NS      (100 * NS_PER_MS)
 #define SYSCLOCK_WRONG_NS      NS_PER_SEC
 /* The kernel's own maxerror for a clock that no daemon keeps. */
 #define SYSCLOCK_UNKNOWN_US 16000000
@@ -61,6 +71,11 @@ struct sysclock_config {
 	int64_t step_limit;
 	int64_t hurry_ppb;  /* the fastest slew */
 	int64_t max_change_ns; /* 0 for no limit */
+	/* True if step_limit does not apply to a clock that is behind. */
+	bool steps_forward;
+	/* The threshold for a step while the clock is unsettled; 0 for none but
+	 * step_threshold_ns. */
+	int64_t unsettled_ns;
 };
 
 struct sysclock {
@@ -77,6 +92,9 @@ struct sysclock {
 	/* Raw time, the wall clock, and the target time minus the wall clock,
 	 * all at the last check. */
 	int64_t raw_ns, wall_ns, away_ns;
+	/* The part of away_ns that is proven: the distance to the nearer end of
+	 * the target time's interval, or 0 if the clock is within it. */
+	int64_t proven_ns;
 	/* True if the rate that was last given to the kernel was chosen to
 	 * follow a target time. That rate may then include a temporary
 	 * correction (slew). */
@@ -117,6 +135,9 @@ struct sysclock {
 		 * measured again. */
 		int64_t set_ns;
 		bool had_utc;
+		/* True once the clock has been within SYSCLOCK_RIGHT_NS of a
+		 * target time that was measured after the last pause. */
+		bool settled;
 	} start;
 	/* The leap second that the kernel must make. */
 	enum timesync_leap leap;
@@ -159,7 +180,7 @@ void sysclock_follow(struct sysclock *sysclock,
  */
 void sysclock_was_set(struct sysclock *sysclock);
 
-/* Call when the machine was suspended. Its clock may then be wrong by any
+/* Call when the machine was suspended or paused. Its clock may then be wrong by any
  * amount. */
 void sysclock_was_stopped(struct sysclock *sysclock);
 

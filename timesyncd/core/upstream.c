@@ -13,6 +13,10 @@
  * doubles good_needed. These are its initial and its largest value. */
 #define GOOD_NEEDED_LEAST 2u
 #define GOOD_NEEDED_MOST  256u
+/* One request without an answer is a lost packet, or its answer is late and
+ * still needs the port. After two, one request is left before the server loses
+ * its vote. */
+#define UNANSWERED_MOST (REFERENCE_SILENT_MISSES - 1)
 
 void upstream_init(struct upstream *upstream)
 {
@@ -69,6 +73,19 @@ bool upstream_note(struct upstream *upstream, enum ntp_verdict verdict,
 	upstream->why = ntp_verdict_text(verdict);
 	upstream->told_mask |= bit;
 	return news;
+}
+
+bool upstream_send(struct upstream *upstream)
+{
+	const bool moves = upstream->unanswered_count >= UNANSWERED_MOST;
+
+	upstream->unanswered_count = moves ? 1 : upstream->unanswered_count + 1;
+	return moves;
+}
+
+void upstream_hear(struct upstream *upstream)
+{
+	upstream->unanswered_count = 0;
 }
 
 const char *upstream_fail(struct upstream *upstream)

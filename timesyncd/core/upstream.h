@@ -4,6 +4,9 @@
  * A kiss of death RATE lengthens the least gap between requests. A run of good
  * answers halves the gap again. Each kiss doubles the length of that run, so we
  * test a server's fixed limit less and less often.
+ *
+ * A router or a NAT may drop one flow for good, while other flows pass. So
+ * requests that get no answer make us change our source port.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_UPSTREAM_H
 #define RAFTFS_TIMESYNCD_CORE_UPSTREAM_H
@@ -25,6 +28,9 @@ struct upstream {
 	int64_t gap_ns;	     /* least time between two requests */
 	uint32_t good_count; /* good answers since the gap changed */
 	uint32_t good_needed;
+	/* The requests from our present source port since the server's last
+	 * datagram. */
+	uint32_t unanswered_count;
 	bool was_late;
 	/* The server sent DENY or RSTR, so it gets no further request. */
 	bool denied;
@@ -51,6 +57,13 @@ void upstream_rebase(struct upstream *upstream, int64_t offset_ns);
  * a log line. */
 bool upstream_note(struct upstream *upstream, enum ntp_verdict verdict,
 		   const struct ntp_packet *answer);
+
+/* Call before each request is sent. Returns true if the request must leave from
+ * a new source port. */
+bool upstream_send(struct upstream *upstream);
+
+/* Call for each datagram from the server, even if it is late or invalid. */
+void upstream_hear(struct upstream *upstream);
 
 /* Ends an exchange that had no usable answer. Returns the reason, or NULL if
  * the server was silent. */

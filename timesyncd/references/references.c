@@ -255,8 +255,10 @@ static void take(struct server *server, const struct udp_datagram *datagram)
 	(void)stamps_arrival(&server->last, &now, datagram->wall_stamp_ns,
 			     &exchange.t4_ns);
 	server->last = now;
-	if (!udp_same_address(&datagram->from, &server->address) ||
-	    !passes_nts(server, datagram))
+	if (!udp_same_address(&datagram->from, &server->address))
+		return;
+	upstream_hear(&server->upstream);
+	if (!passes_nts(server, datagram))
 		return;
 	if (ntp_decode(datagram->data, datagram->bytes, &answer) == RFS_ERR_OK)
 		verdict = examine(server, &answer, &exchange);
@@ -365,22 +367,32 @@ static bool locate(struct server *server)
 	return false;
 }
 
-/* Any port: the kernel's choice is one thing more to guess. False: logged. */
-static bool open_socket(struct server *server)
+static void close_socket(struct server *server)
+{
+	if (server->fd < 0)
+		return;
+	ev_io_stop(server->references->loop, &server->readable);
+	close(server->fd);
+	server->fd = -1;
+}
+
+/* Any port: the kernel's choice is one thing more to guess. An old socket is
+ * closed last, so that the port differs, and stays after a failure (logged). */
+static void open_socket(struct server *server)
 {
 	bool kernel_stamps;
+	const int fd = udp_open(
+		server->address.ss_family == AF_INET6 ? "::" : "0.0.0.0", 0,
+		&kernel_stamps);
 
+	if (fd < 0)
+		return;
+	close_socket(server);
+	server->fd = fd;
 	server->refid = refid_of(&server->address);
-	server->fd = udp_open(server->address.ss_family == AF_INET6 ?
-				      "::" :
-				      "0.0.0.0",
-			      0, &kernel_stamps);
-	if (server->fd < 0)
-		return false;
 	ev_io_init(&server->readable, on_readable, server->fd, EV_READ);
 	server->readable.data = server;
 	ev_io_start(server->references->loop, &server->readable);
-	return true;
 }
 
 /* If nothing is sent, the timeout ends the exchange. */
@@ -393,8 +405,11 @@ static void ask_server(struct server *server)
 
 	server->held = lineup_obstacle(server->references->lineup,
 				       server->seat) != NULL;
-	if (server->held || server->upstream.denied || !locate(server) ||
-	    (server->fd < 0 && !open_socket(server)))
+	if (server->held || server->upstream.denied || !locate(server))
+		return;
+	if (upstream_send(&server->upstream) || server->fd < 0)
+		open_socket(server);
+	if (server->fd < 0)
 		return;
 	do
 		randombytes_buf(&server->nonce, sizeof(server->nonce));
@@ -589,9 +604,7 @@ static void renew(struct references *references, struct server *server,
 {
 	if (server->id != 0) {
 		ev_timer_stop(references->loop, &server->timeout);
-		ev_io_stop(references->loop, &server->readable);
-		if (server->fd >= 0)
-			close(server->fd);
+		close_socket(server);
 	}
 	*server = (struct server){ .references = references, .id = id, .fd = -1 };
 	upstream_init(&server->upstream);

@@ -197,12 +197,16 @@ static void write_policy(FILE *file, const struct site_policy *policy)
 {
 	fprintf(file,
 		"discipline_system_clock = %s\nserve_local = %s\n"
-		"step_threshold = %" PRId64 "ms\nstep_limit = %" PRId64 "\n"
 		"max_change = %" PRId64 "s\n",
 		policy->steers ? "true" : "false",
 		policy->serve_local ? "true" : "false",
-		policy->step_threshold_ns / NS_PER_MS, policy->step_limit,
 		policy->max_change_ns / NS_PER_SEC);
+	if (!policy->has_default_steps)
+		fprintf(file,
+			"step_threshold = %" PRId64 "ms\nstep_limit = %" PRId64
+			"\n",
+			policy->step_threshold_ns / NS_PER_MS,
+			policy->step_limit);
 	if (policy->max_slew_ppm != 0)
 		fprintf(file, "max_slew_ppm = %" PRId64 "\n",
 			policy->max_slew_ppm);
@@ -235,7 +239,8 @@ static void write_config(const struct site_host *host, const char *path)
 		host->site->target_bound_ms, host->site->target_bound_ms);
 	if (is_client || (host->site->has_server && host->index < SITE_NODES))
 		fprintf(file, "reference = \"ntp\"\nservers = \"%s\"\n",
-			is_client ? "10.0.0.1" : SITE_SERVER_ADDRESS);
+			is_client ? "10.0.0.1"
+				  : site_server_address(host->site));
 	write_policy(file, &host->policy);
 	fputs("}\n", file);
 	CHECK(fclose(file) == 0);
@@ -304,6 +309,15 @@ void site_cut_power(struct site_host *host)
 	host->lacks_power = true;
 	site_shut_down(host);
 	host->lacks_power = false;
+}
+
+void site_pause(struct site_host *host, int64_t for_ns, bool is_noticed)
+{
+	site_trace(host->site, "%s is paused for %.3f s", names[host->index],
+		   (double)for_ns / 1e9);
+	host->paused_until_ns = host->site->utc_ns + for_ns;
+	if (is_noticed)
+		host->slept_ns += for_ns;
 }
 
 void site_forget_date(const struct site_host *host)
@@ -381,11 +395,18 @@ static int64_t idle_ns(const struct site_host *host)
 {
 	const int64_t left_ns = site_loop_due_ns(host->loop) - host->raw_ns;
 
+	if (site_is_paused(host))
+		return host->paused_until_ns - host->site->utc_ns;
 	if (left_ns <= 0)
 		return 0;
 	return (int64_t)((double)left_ns * 1e9 /
 			 (1e9 + (double)host->oscillator_ppb)) +
 	       2;
+}
+
+static bool is_running(const struct site_host *host)
+{
+	return host->daemon != NULL && !site_is_paused(host);
 }
 
 void site_step(struct site *site, int64_t until_ns)
@@ -395,12 +416,12 @@ void site_step(struct site *site, int64_t until_ns)
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
 		if (site->hosts[i].daemon != NULL)
 			by_ns = MIN(by_ns, idle_ns(&site->hosts[i]));
-	site->utc_ns += by_ns;
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		if (site->hosts[i].daemon != NULL)
+		if (is_running(&site->hosts[i]))
 			site_kernel_pass(&site->hosts[i], by_ns);
+	site->utc_ns += by_ns;
 	site_net_deliver(site);
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
-		if (site->hosts[i].daemon != NULL)
+		if (is_running(&site->hosts[i]))
 			site_loop_run_timers(&site->hosts[i]);
 }

@@ -26,12 +26,15 @@
 
 /* Host i has the address 10.0.0.(i + 1). */
 #define SITE_SERVER_ADDRESS "10.0.0.100"
+#define SITE_PUBLIC_ADDRESS "192.0.2.1"
 
 /* The host's clock options. Each field sets the corresponding option in its
  * configuration file. */
 struct site_policy {
 	bool steers;
 	bool serve_local;
+	/* True leaves the next two options out of the configuration file. */
+	bool has_default_steps;
 	int64_t step_threshold_ns;
 	int64_t step_limit;
 	int64_t max_change_ns;
@@ -54,6 +57,8 @@ struct site_host {
 
 	uint64_t boot_count;
 	int64_t raw_ns, boot_ns, wall_ns; /* its clocks */
+	int64_t paused_until_ns;	  /* UTC */
+	int64_t slept_ns; /* the sum of the pauses that the host has noticed */
 	struct timex kernel;
 	/* The rate that the kernel's tick and frequency settings add. */
 	int64_t rate_ppb;
@@ -74,6 +79,9 @@ struct site {
 	bool is_mesh;
 	bool has_server; /* true if the nodes use the NTP server */
 	bool silent;	 /* the NTP server does not answer */
+	bool is_public;	 /* the NTP server has a public address */
+	/* The NTP server gets no request from this source port. */
+	uint16_t lost_port;
 	int64_t server_ahead_ns;
 	int64_t uplink_ns; /* round trip to the NTP server */
 	/* The error bound that all hosts aim at. A wide bound needs fewer
@@ -87,6 +95,9 @@ struct site {
 
 	int64_t began_ns;
 	char dir[32];
+	/* The requests to the NTP server, and the source port of the last. */
+	uint32_t request_count;
+	uint16_t request_port;
 	/* The index of the newest entry that any node has applied. */
 	uint64_t dated_index;
 	struct site_host hosts[SITE_HOSTS];
@@ -106,6 +117,10 @@ void site_restart(struct site_host *host);
  * down. */
 void site_shut_down(struct site_host *host);
 void site_cut_power(struct site_host *host);
+
+/* Stops the host and all its clocks for the next for_ns, as a hypervisor does.
+ * Packets to the host are lost meanwhile. */
+void site_pause(struct site_host *host, int64_t for_ns, bool is_noticed);
 
 /* Delete the host's saved date, as if it had last run a release that saved
  * none. The host must be down. */

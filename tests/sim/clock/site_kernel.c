@@ -34,7 +34,7 @@ int64_t site_raw_ns(void)
 
 int64_t site_lease_ns(void)
 {
-	return site_running->raw_ns;
+	return site_running->raw_ns + site_running->slept_ns;
 }
 
 int64_t site_wall_ns(void)
@@ -50,13 +50,12 @@ int64_t site_boot_ns(void)
 /* 0 would mean that the host cannot tell. */
 int64_t site_slept_ns(void)
 {
-	return 1;
+	return 1 + site_running->slept_ns;
 }
 
 bool site_slept_since(int64_t slept_ns)
 {
-	(void)slept_ns;
-	return false;
+	return slept_ns != 0 && site_slept_ns() > slept_ns;
 }
 
 bool site_has_tsc(void)
@@ -140,6 +139,7 @@ void site_kernel_boot(struct site_host *host, int64_t wall_ns)
 	host->raw_ns = host->boot_ns = BOOTED_NS;
 	host->kernel = (struct timex){.tick = 10000};
 	host->rate_ppb = host->step_count = 0;
+	host->paused_until_ns = host->slept_ns = 0;
 	site_set_clock(host, wall_ns - host->site->utc_ns);
 	if (host->boots_synchronised)
 		host->kernel =

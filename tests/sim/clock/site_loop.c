@@ -133,7 +133,7 @@ void site_stop_io(struct ev_loop *loop, ev_io *io)
 void site_loop_readable(struct site_host *host, int fd)
 {
 	site_running = host;
-	for (uint32_t i = 0; i < IOS_MAX; i++) {
+	for (uint32_t i = 0; i < IOS_MAX && !site_is_paused(host); i++) {
 		ev_io *io = host->loop->ios[i];
 
 		if (io != NULL && io->fd == fd)

@@ -71,7 +71,7 @@ int site_udp_open(const char *address, uint16_t port, bool *kernel_stamps)
 	(void)address;
 	CHECK(fd >= 0 && fd < FDS_MAX);
 	if (port == 0)
-		port = (uint16_t)(32768 + net.opened_count++);
+		port = (uint16_t)(32768 + net.opened_count++ % 32768);
 	net.sockets[fd] = (struct end){address_of(site_running), port};
 	*kernel_stamps = false;
 	return fd;
@@ -112,7 +112,7 @@ enum rfs_err site_udp_departure(int fd, struct udp_datagram *datagram)
 }
 
 /* Turns a request into the server's answer. False: there is none. */
-static bool answer_as_server(const struct site *site, struct flight *flight)
+static bool answer_as_server(struct site *site, struct flight *flight)
 {
 	const uint64_t stamp = ntp_stamp(site->utc_ns + site->server_ahead_ns);
 	const struct end asker = flight->from;
@@ -131,7 +131,9 @@ static bool answer_as_server(const struct site *site, struct flight *flight)
 	flight->from = flight->to;
 	flight->to = asker;
 	flight->due_ns += site->uplink_ns;
-	return !site->silent;
+	site->request_count++;
+	site->request_port = asker.port;
+	return !site->silent && asker.port != site->lost_port;
 }
 
 bool site_udp_send(int fd, const void *data, size_t bytes,
@@ -152,10 +154,11 @@ bool site_udp_send(int fd, const void *data, size_t bytes,
 		(struct end){ntohl(in->sin_addr.s_addr), ntohs(in->sin_port)};
 	flight->bytes = bytes;
 	memcpy(flight->data, data, bytes);
-	if (flight->to.address >= CURIOUS)
+	if (in->sin_addr.s_addr == inet_addr(site_server_address(site)))
+		net.flight_count += answer_as_server(site, flight);
+	else if (flight->to.address >= CURIOUS)
 		CHECK(ntp_decode(data, bytes, &net.served) == RFS_ERR_OK);
-	else if (in->sin_addr.s_addr != inet_addr(SITE_SERVER_ADDRESS) ||
-		 answer_as_server(site, flight))
+	else
 		net.flight_count++;
 	return true;
 }

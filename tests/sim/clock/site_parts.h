@@ -9,6 +9,16 @@
 /* The host whose code runs. Each call into the product sets it first. */
 extern struct site_host *site_running;
 
+static inline bool site_is_paused(const struct site_host *host)
+{
+	return host->site->utc_ns < host->paused_until_ns;
+}
+
+static inline const char *site_server_address(const struct site *site)
+{
+	return site->is_public ? SITE_PUBLIC_ADDRESS : SITE_SERVER_ADDRESS;
+}
+
 /* -- site_kernel.c -- */
 
 void site_kernel_boot(struct site_host *host, int64_t wall_ns);

@@ -1084,6 +1084,8 @@ static void the_sample_shows_the_defaults(void **state)
 	plain.time_sync.min_peers_set = plain.time_sync.max_peers_set = true;
 	plain.time_sync.timeout_set = plain.time_sync.void_after_set = true;
 	plain.time_sync.max_rtt_set = plain.time_sync.max_slew_set = true;
+	plain.time_sync.step_threshold_set = true;
+	plain.time_sync.step_limit_set = true;
 	/* A reserve that is written out does not grow on ZFS and btrfs. */
 	plain.storage.reserve_set = true;
 	assert_memory_equal(&plain, &shown, sizeof(plain));

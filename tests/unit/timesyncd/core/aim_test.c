@@ -277,8 +277,12 @@ static void boot(int64_t off_ns, int64_t void_after_ns)
 			     .learnt_ppb = w.aim.learnt_ppb};
 	sysclock_init(&w.sysclock, w.aim.learnt_ppb, (struct story){0},
 		      &w.kernel);
-	w.sysclock.config = (struct sysclock_config){500000, S, 3,
-						     SYSCLOCK_SLEW_FAST_PPB, 0};
+	w.sysclock.config = (struct sysclock_config){
+		.max_slew_ppb = 500000,
+		.step_threshold_ns = S,
+		.step_limit = 3,
+		.hurry_ppb = SYSCLOCK_SLEW_FAST_PPB,
+	};
 	layers_fini(&w.layers);
 	assert_int_equal(layers_init(&w.layers, &config, true, w.raw_ns),
 			 RFS_ERR_OK);

@@ -24,8 +24,14 @@
 #define DATE_NS	 EVIDENCE_LEAST_NS
 #define BASE_PPB 4800 /* the kernel's rounding */
 
-static const struct sysclock_config usual = { 500000, NS_PER_SEC, 3,
-					      SYSCLOCK_SLEW_FAST_PPB, 0 };
+/* As with "step_threshold = 1s step_limit = 3" in the file, but without the
+ * lower threshold of an unsettled clock. */
+static const struct sysclock_config usual = {
+	.max_slew_ppb = 500000,
+	.step_threshold_ns = NS_PER_SEC,
+	.step_limit = 3,
+	.hurry_ppb = SYSCLOCK_SLEW_FAST_PPB,
+};
 
 static const struct aim_wait half_a_minute = { 30 * NS_PER_SEC, "it waits" };
 
@@ -42,6 +48,7 @@ struct host {
 	uint64_t wrong_maxerror;
 	enum timesync_leap leap;
 	int steps;
+	int64_t wider_ns; /* added to the aim's bound */
 };
 
 static char told[256];
@@ -80,7 +87,7 @@ static void pass(struct host *host, enum timesync_quality quality,
 		.leap = host->leap,
 		.asof_ns = host->raw_ns,
 		.offset_ns = DATE_NS + (int64_t)truth_ns - host->raw_ns + 3000,
-		.bound_ns = 50000,
+		.bound_ns = 50000 + host->wider_ns,
 		.drift_ppb = 20000,
 		.growth_ppb = 220000,
 		.void_after_ns = INT64_MAX,
@@ -452,6 +459,74 @@ static void an_order_is_obeyed_at_once_in_both_directions(void **state)
 	}
 }
 
+static void take_defaults(struct host *host)
+{
+	host->sysclock.config.steps_forward = true;
+	host->sysclock.config.unsettled_ns = SYSCLOCK_RIGHT_NS;
+}
+
+static void only_a_clock_that_is_proven_behind_is_stepped_late(void **state)
+{
+	static const struct {
+		double behind_s, bound_s, threshold_s;
+		bool paused;
+		int steps;
+	} cases[] = {
+		{ 1.1, 0, 1, false, 1 },   { 99, 0, 1, false, 1 },
+		{ 0.9, 0, 1, false, 0 },   { 0.9, 0, 0.01, false, 0 },
+		{ 1.4, 0.5, 1, false, 0 }, { 5, 0, 10, false, 0 },
+		{ -5, 0, 1, false, 0 },	   { 101, 0, 1, false, 0 },
+		{ 0.11, 0, 1, true, 1 },   { 0.09, 0, 1, true, 0 },
+		{ 0.5, 0.45, 1, true, 0 }, { -0.5, 0, 1, true, 0 },
+	};
+	struct host host;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		begin_late(&host, 3);
+		take_defaults(&host);
+		host.sysclock.config.step_threshold_ns =
+			(int64_t)(cases[i].threshold_s * 1e9);
+		host.wider_ns = (int64_t)(cases[i].bound_s * 1e9);
+		host.cluster_ns += cases[i].behind_s * 1e9;
+		if (cases[i].paused)
+			sysclock_was_stopped(&host.sysclock);
+		seconds(&host, TIMESYNC_SYNCED, 2);
+		assert_int_equal(host.steps, cases[i].steps);
+		assert_int_equal(host.wrong_maxerror, 0);
+	}
+}
+
+static void the_low_threshold_ends_when_the_clock_is_right(void **state)
+{
+	struct host host;
+
+	(void)state;
+	for (int64_t off_ms = -500; off_ms <= 500; off_ms += 1000) {
+		begin(&host, off_ms * NS_PER_MS);
+		take_defaults(&host);
+		seconds(&host, TIMESYNC_SYNCED, 2);
+		assert_true(host.steps == 1 && away_ns(&host) < NS_PER_MS);
+		host.cluster_ns += 0.5e9;
+		seconds(&host, TIMESYNC_SYNCED, 20);
+		assert_true(host.steps == 1 && away_ns(&host) < NS_PER_MS);
+	}
+}
+
+static void no_early_step_goes_to_a_time_that_is_in_doubt(void **state)
+{
+	struct host host;
+
+	(void)state;
+	for (int64_t off_ms = 500; off_ms <= 5000; off_ms *= 10) {
+		begin(&host, off_ms * NS_PER_MS);
+		take_defaults(&host);
+		host.aim.wait = half_a_minute;
+		seconds(&host, TIMESYNC_SYNCED, 25);
+		assert_int_equal(host.steps, 0);
+	}
+}
+
 static double promised_s(const char *text)
 {
 	const char *at = strstr(text, "right within ");
@@ -500,6 +575,8 @@ static void the_stated_time_is_kept(void **state)
 			host.sysclock.config.step_limit = -1;
 		if (prng_below(&prng, 3) == 0)
 			host.sysclock.config.step_threshold_ns *= 50;
+		if (prng_below(&prng, 3) == 0)
+			take_defaults(&host);
 		host.cluster_ns += round % 2 ? by_ns : -by_ns;
 		for (; away_ns(&host) > NS_PER_MS; gone_s++) {
 			second(&host, TIMESYNC_SYNCED);
@@ -859,6 +936,9 @@ int main(void)
 		cmocka_unit_test(an_order_is_obeyed_at_once_in_both_directions),
 		cmocka_unit_test(
 			after_a_pause_of_a_minute_the_slew_is_announced),
+		cmocka_unit_test(only_a_clock_that_is_proven_behind_is_stepped_late),
+		cmocka_unit_test(the_low_threshold_ends_when_the_clock_is_right),
+		cmocka_unit_test(no_early_step_goes_to_a_time_that_is_in_doubt),
 		cmocka_unit_test(the_stated_time_is_kept),
 		cmocka_unit_test(a_step_limit_of_0_slews_a_repair),
 		cmocka_unit_test(both_kinds_of_time_obey_the_limits),
