@@ -9,11 +9,15 @@ error of those each second. The environment selects a part:
     KEEP        a new directory that gets the logs of each run
 
 Names: utc.SCENARIO.{raftfs,chronyd}.{requests_per_h,error_rms_us,error_max_us,
-rate_rms_ppb,bound_mean_us}; utc.SCENARIO.{requests,error,rate,bound}_ratio, raftfs over
-chronyd; utc.SCENARIO.raftfs.{seconds_outside,seconds_without}.
+rate_rms_ppb,bound_mean_us,bound_max_us}; utc.SCENARIO.{requests,error,rate,bound}_ratio,
+raftfs over chronyd; utc.SCENARIO.raftfs.{seconds_outside,seconds_without}.
 Requests are those of all nodes to the busiest server, the start included. Error and rate
 are those of the worst node. The rate is the change of the error in a second. The bound of
 chronyd is the root distance of its last update.
+
+The rows of RECOVERIES give utc.SCENARIO.{raftfs,chronyd}.{right_after_s,right_after_request_s}:
+the time until the host's clock stays within 0.1 s, for the worst seed. It counts from the end of
+the pause or from the boot, and from the host's first request after that.
 """
 
 import calendar
@@ -39,6 +43,7 @@ NEAR = '(+ 5e-3 (* 100e-6 (exponential)))'
 POOL = 'pool.test'
 NODES = int(os.environ.get('NODES', '3'))
 PAUSE_S = 20
+RIGHT_S = 0.1
 
 
 @dataclasses.dataclass
@@ -59,7 +64,7 @@ class Scenario:
     detour_s: int = 8000  # from then on
     detoured: int = 4  # servers that it applies to
     poll: int = 0  # both daemons ask every 2 ** poll seconds; 0: as they choose
-    option: str = ''  # of time_sync
+    option: str = ''  # of time_sync; RUN stands for the node's run_dir
 
 
 SCENARIOS = {
@@ -79,6 +84,7 @@ SCENARIOS = {
     'growth': Scenario(option='bound_growth_ppm = 15'),
     'growth_far': Scenario(path='(+ 20e-3 (* 1e-3 (exponential)))',
                            option='bound_growth_ppm = 15'),
+    'read': Scenario(option='clockbound = "RUN/clockbound"'),
     'pause': Scenario(seconds=7000, pause=True),
     'route': Scenario(detour=(10e-3, 0)),
     'route_small': Scenario(detour=(0, 5e-3)),
@@ -94,6 +100,27 @@ SCENARIOS = {
                               spread=0, wander=1e-7, seconds=10000, warm_s=1000),
     'route_private': Scenario(private=True, path='(+ 15e-3 (* 2e-3 (exponential)))',
                               detour=(10e-3, 0), detour_s=3000, seconds=5000, warm_s=1000),
+}
+
+
+@dataclasses.dataclass
+class Recovery:
+    """What happens to the first host at RECOVERING.warm_s."""
+    pause_s: float = 0  # all its clocks have stood still for so long
+    noticed: bool = False  # timesyncd learns of that; chronyd has no such input
+    boot_off_s: float = 0  # it boots, with a clock that is so far ahead
+    peers: int = 0  # right hosts in its LAN: nodes for timesyncd, servers for chronyd
+
+
+RECOVERING = Scenario(warm_s=9000, seconds=13000)
+RECOVERIES = {
+    'paused': Recovery(pause_s=60, noticed=True),
+    'paused_briefly': Recovery(pause_s=0.9, noticed=True),
+    'paused_peers': Recovery(pause_s=60, noticed=True, peers=2),
+    'paused_unnoticed': Recovery(pause_s=60),
+    'paused_unnoticed_peers': Recovery(pause_s=60, peers=2),
+    'boot': Recovery(boot_off_s=0.9),
+    'boot_peers': Recovery(boot_off_s=0.9, peers=2),
 }
 
 
@@ -163,9 +190,13 @@ def chronyd(work: Path, host: int, lines: list[str]) -> list[str]:
     return ['chronyd', '-4', '-d', '-f', str(conf)]
 
 
-def chrony_client(work: Path, scenario: Scenario, host: int) -> list[str]:
+def chrony_server(work: Path, host: int) -> list[str]:
+    return chronyd(work, host, ['local stratum 1', 'allow'])
+
+
+def chrony_client(work: Path, scenario: Scenario, host: int, near: range = range(0)) -> list[str]:
     poll = f' minpoll {scenario.poll} maxpoll {scenario.poll}' if scenario.poll else ''
-    servers = [f'server {address(s)} iburst{poll}' for s in range(1, scenario.servers + 1)]
+    servers = [f'server {address(s)} iburst{poll}' for s in [*range(1, scenario.servers + 1), *near]]
     return chronyd(work, host, [*(servers or ['refclock PHC /dev/ptp0 poll 2 dpoll -2']),
                                 'makestep 1 3', f'logdir {work}', 'log tracking', 'logbanner 0'])
 
@@ -189,19 +220,23 @@ def raftfs_nodes(work: Path, scenario: Scenario, hosts: range) -> list[list[str]
     for host in hosts:
         (work / f'raftfs.{host}').write_text(
             f'self = "n{host}"\ndata_dir = "{work}/data.{host}"\nrun_dir = "{work}/run.{host}"\n'
-            f'key_file = "{work}/key.{host}"\n{shared}')
+            f'key_file = "{work}/key.{host}"\n' + shared.replace('RUN/', f'{work}/run.{host}/'))
     return [[f'{BUILD}/raftfs-timesyncd', '--foreground', '--config', f'{work}/raftfs.{host}',
              '--bound-log', f'{work}/bound.{host}'] for host in hosts]
 
 
-def simulate(work: Path, scenario: Scenario, commands: list[list[str]], seed: int) -> None:
+def simulate(work: Path, scenario: Scenario, commands: list[list[str]], seed: int,
+             outside: dict[int, dict[str, str]] | None = None) -> None:
+    """outside: the environment of outside.so, for each timesyncd that gets this shim."""
     env = {**os.environ, 'CLKNETSIM_RANDOM_SEED': str(seed)}
     daemons = []
     for host, command in enumerate(commands, 1):
         shim = '' if command[0] == 'chronyd' else f'{BUILD}/nourandom.so '
+        own = (outside or {}).get(host, {}) if shim else {}
+        shim += f'{BUILD}/outside.so ' if own else ''
         with open(work / f'log.{host}', 'w') as log:
             daemons.append(subprocess.Popen(command, stdout=log, stderr=log, env={
-                **env, 'LD_PRELOAD': f'{shim}{CLKNETSIM}/clknetsim.so', 'LIBEV_FLAGS': '2',
+                **env, **own, 'LD_PRELOAD': f'{shim}{CLKNETSIM}/clknetsim.so', 'LIBEV_FLAGS': '2',
                 'CLKNETSIM_NODE': str(host), 'CLKNETSIM_SOCKET': f'{work}/socket',
                 'CLKNETSIM_START_DATE': str(START_S), 'CLKNETSIM_CONNECT_TIMEOUT': '60'}))
     world = subprocess.Popen(
@@ -258,19 +293,23 @@ def check_bounds(result: Result, log: Path, errors: list[float], warm_s: int,
             result.bounds.append(claimed)
 
 
+def keep(work: Path, name: str) -> None:
+    if 'KEEP' in os.environ:
+        shutil.copytree(work, Path(os.environ['KEEP'], name),
+                        ignore=shutil.ignore_patterns('socket', 'run.*'))
+
+
 def run(result: Result, scenario: Scenario, ours: bool, seed: int, label: str) -> None:
     first = scenario.servers + 1
     clients = range(first, first + (NODES if ours else 1))
     with tempfile.TemporaryDirectory() as name:
         work = Path(name)
         write_world(work, scenario, clients, seed)
-        commands = [chronyd(work, host, ['local stratum 1', 'allow']) for host in range(1, first)]
+        commands = [chrony_server(work, host) for host in range(1, first)]
         commands += (raftfs_nodes(work, scenario, clients) if ours
                      else [chrony_client(work, scenario, first)])
         simulate(work, scenario, commands, seed)
-        if 'KEEP' in os.environ:
-            shutil.copytree(work, Path(os.environ['KEEP'], f'{label}.{seed}'),
-                            ignore=shutil.ignore_patterns('socket', 'run.*'))
+        keep(work, f'{label}.{seed}')
         packets = [line.split() for line in (work / 'packets').read_text().splitlines()]
         rows = [line.split() for line in (work / 'errors').read_text().splitlines()]
         for host in clients:
@@ -305,6 +344,7 @@ def compare(name: str, scenario: Scenario, seeds: range) -> int:
                max(abs(e) for errors in result.errors.values() for e in errors) * 1e6, 'us')
         figure(f'{name}.{who}.rate_rms_ppb', result.rate() * 1e9, 'ppb')
         figure(f'{name}.{who}.bound_mean_us', result.bound() * 1e6, 'us')
+        figure(f'{name}.{who}.bound_max_us', max(filter(math.isfinite, result.bounds), default=0) * 1e6, 'us')
     figure(f'{name}.raftfs.seconds_without', ours.bounds.count(math.inf), 's')
     figure(f'{name}.raftfs.seconds_outside', ours.outside, 's')
     if scenario.servers:
@@ -315,19 +355,75 @@ def compare(name: str, scenario: Scenario, seeds: range) -> int:
     return ours.outside
 
 
+def write_event(work: Path, recovery: Recovery, host: int, host_count: int) -> None:
+    """No host can be stopped, so for a pause all other clocks jump ahead; see outside.c."""
+    at = RECOVERING.warm_s
+    if recovery.pause_s:
+        (work / 'steps').write_text('0\n' * at + f'{recovery.pause_s}\n' + '0\n' * RECOVERING.seconds)
+        lines = [f'node{other}_step = (file "{work}/steps")' for other in range(1, host_count + 1) if other != host]
+    else:  # the oscillator adds no error before the boot
+        lines = [f'node{host}_start = {at}', f'node{host}_offset = {recovery.boot_off_s}']
+        rates = work / f'rate.{host}'
+        rates.write_text('0\n' * at + rates.read_text())
+    with open(work / 'world', 'a') as world:
+        print(*lines, sep='\n', file=world)
+
+
+def recover(recovery: Recovery, ours: bool, seed: int, label: str) -> tuple[float, float]:
+    """Returns the seconds until the clock is right, from the event and from the next request."""
+    at, host = RECOVERING.warm_s, RECOVERING.servers + 1
+    clients = range(host, host + 1 + recovery.peers)
+    with tempfile.TemporaryDirectory() as name:
+        work = Path(name)
+        write_world(work, RECOVERING, clients, seed)
+        commands = [chrony_server(work, server) for server in range(1, host)]
+        if ours:
+            commands += raftfs_nodes(work, RECOVERING, clients)
+        else:
+            commands += [chrony_client(work, RECOVERING, host, clients[1:]),
+                         *(chrony_server(work, peer) for peer in clients[1:])]
+            for peer in clients[1:]:
+                (work / f'rate.{peer}').write_text('0\n' * (RECOVERING.seconds + 10))
+        write_event(work, recovery, host, len(commands))
+        outside = {peer: {'OUTSIDE_JUMP_S': str(recovery.pause_s)} for peer in clients[1:]}
+        if recovery.noticed:  # the margin covers the error of the host's monotonic clock
+            outside[host] = {'OUTSIDE_SEEN_S': str(at + 0.05)}
+        simulate(work, RECOVERING, commands, seed, outside)
+        keep(work, f'{label}.{seed}')
+        rows = [line.split() for line in (work / 'errors').read_text().splitlines()]
+        packets = [line.split() for line in (work / 'packets').read_text().splitlines()]
+    wrong = [second for second, row in enumerate(rows)
+             if second >= at and abs(float(row[host - 1]) - float(row[0])) > RIGHT_S]
+    right = math.inf if len(rows) - 1 in wrong else max(wrong, default=at - 1) + 1
+    asked = min(float(packet[0]) for packet in packets if int(packet[1]) == host and float(packet[0]) >= at)
+    return right - at, right - asked
+
+
+def compare_recovery(name: str, recovery: Recovery, seeds: range) -> None:
+    for who in 'chronyd', 'raftfs':
+        spans = [recover(recovery, who == 'raftfs', seed, f'{name}.{who}') for seed in seeds]
+        figure(f'{name}.{who}.right_after_s', max(span[0] for span in spans), 's')
+        figure(f'{name}.{who}.right_after_request_s', max(span[1] for span in spans), 's')
+
+
 def main() -> int:
-    names = os.environ.get('SCENARIOS', '').split() or list(SCENARIOS)
-    if not set(names) <= set(SCENARIOS):
-        sys.exit(f'bench-utc: SCENARIOS must be some of: {" ".join(SCENARIOS)}')
+    known = [*SCENARIOS, *RECOVERIES]
+    names = os.environ.get('SCENARIOS', '').split() or known
+    if not set(names) <= set(known):
+        sys.exit(f'bench-utc: SCENARIOS must be some of: {" ".join(known)}')
     first = int(os.environ.get('SEED', '1'))
     seeds = range(first, first + int(os.environ.get('SEEDS', '5')))
     outside = 0
     with tempfile.NamedTemporaryFile('w') as hosts:
         subprocess.run(['mount', '--bind', hosts.name, '/etc/hosts'], check=True)
         for name in names:
+            scenario = SCENARIOS.get(name, RECOVERING)
             Path(hosts.name).write_text(''.join(
-                f'{address(host + 1)} {POOL}\n' for host in range(SCENARIOS[name].servers)))
-            outside += compare(name, SCENARIOS[name], seeds)
+                f'{address(host + 1)} {POOL}\n' for host in range(scenario.servers)))
+            if name in RECOVERIES:
+                compare_recovery(name, RECOVERIES[name], seeds)
+            else:
+                outside += compare(name, scenario, seeds)
     return int(outside > 0)
 
 
