@@ -34,6 +34,17 @@ static bool drifts(const DistributedFs__TimesyncPeer *peer)
 	return peer->drifting && peer->reach != 0;
 }
 
+/* Two sources cross drift_threshold at different times, so their measured rates
+ * count as well. */
+static bool drifts_alike(const DistributedFs__TimesyncPeer *peer,
+			 const DistributedFs__TimesyncPeer *seen)
+{
+	return peer->reach != 0 &&
+	       (peer->drift_ppb > 0) == (seen->drift_ppb > 0) &&
+	       (peer->drifting ||
+		2 * llabs(peer->drift_ppb) > llabs(seen->drift_ppb));
+}
+
 /* A drift is a difference of two clocks. The observer's own clock is the odd
  * one if the other is an external reference, or if most sources drift alike. */
 static bool is_own_drift(const DistributedFs__TimesyncStatus *clock,
@@ -45,8 +56,7 @@ static bool is_own_drift(const DistributedFs__TimesyncStatus *clock,
 		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
 
 		heard += peer->chosen && peer->reach != 0;
-		alike += drifts(peer) &&
-			 (peer->drift_ppb > 0) == (seen->drift_ppb > 0);
+		alike += drifts_alike(peer, seen);
 	}
 	return seen->time_port == 0 || (alike > 1 && 2 * alike > heard);
 }

@@ -473,6 +473,20 @@ static void every_node_names_the_clock_that_drifts(void **state)
 	}
 }
 
+static void a_drift_is_the_nodes_own_before_all_sources_prove_it(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	draw_drifts(&s, 2, -150, -140);
+	s.clocks[2].peers[1]->drifting = false;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.faults[0].node, "n3");
+}
+
 static void a_drift_against_a_reference_is_the_nodes_own(void **state)
 {
 	(void)state;
@@ -1717,6 +1731,8 @@ int main(void)
 		cmocka_unit_test(a_clock_in_holdover_names_the_likely_cause),
 		cmocka_unit_test(a_lost_reference_is_named_with_its_cause),
 		cmocka_unit_test(every_node_names_the_clock_that_drifts),
+		cmocka_unit_test(
+			a_drift_is_the_nodes_own_before_all_sources_prove_it),
 		cmocka_unit_test(every_node_names_the_one_wrong_clock),
 		cmocka_unit_test(most_clocks_against_the_date_get_both_cures),
 		cmocka_unit_test(a_drift_against_a_reference_is_the_nodes_own),
