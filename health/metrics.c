@@ -8,6 +8,7 @@
 #include "health/capacity.h"
 #include "health/catch_up.h"
 #include "health/health.h"
+#include "health/known.h"
 #include "health/metrics_list.h"
 #include "health/metrics_text.h"
 #include "health/roles.h"
@@ -84,7 +85,10 @@ static void show(const struct sheet *sheet, const ProtobufCMessage *message,
 		protobuf_c_message_descriptor_get_field_by_name(
 			message->descriptor, row->field);
 	const void *at = (const uint8_t *)message + field->offset;
+	const enum known known = known_field(message, row->field);
 
+	if (known == KNOWN_NOTHING)
+		return;
 	if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
 		show_histogram(sheet, *(DistributedFs__Durations *const *)at);
 		return;
@@ -97,7 +101,10 @@ static void show(const struct sheet *sheet, const ProtobufCMessage *message,
 	if (row->label != NULL)
 		fprintf(sheet->out, ",%s", row->label);
 	fputs("} ", sheet->out);
-	print_value(sheet->out, field, at);
+	if (known == KNOWN_UNBOUNDED)
+		fputs("+Inf\n", sheet->out);
+	else
+		print_value(sheet->out, field, at);
 }
 
 static void show_supervisor(const struct sheet *sheet,
@@ -121,8 +128,6 @@ static void show_clock_peer(const struct sheet *sheet,
 	char numbered[PEER_BYTES];
 	unsigned int number = 1;
 
-	if (!peers[at]->claims && strcmp(sheet->row->field, "offset_ns") == 0)
-		return;
 	for (size_t i = 0; i < at; i++)
 		number += strcmp(peers[i]->name, peers[at]->name) == 0;
 	snprintf(numbered, sizeof(numbered), "%s#%u", peers[at]->name, number);
@@ -356,10 +361,8 @@ static void print_host_offset(FILE *out, const struct collect_node *nodes,
 		const DistributedFs__TimesyncStatus *clock =
 			collect_clock(&nodes[i]);
 
-		if (clock == NULL || clock->cluster_ns == 0)
-			continue;
 		/* A fall-back may just repeat the host's clock. */
-		if (strcmp(clock->utc_quality, "UNSYNCED") == 0)
+		if (!known_bound(clock))
 			continue;
 		metrics_text_begin(out, "clock_host_offset_seconds",
 				   collect_name(&nodes[i]));
@@ -624,6 +627,8 @@ static void print_catch_up(const struct collect_nodes *nodes, size_t asked,
 		out, "raft_catch_up_seconds",
 		"Time that this node needs to catch up with the log.");
 	for (size_t i = 0; i < asked; i++) {
+		if (collect_raft(&nodes->node[i]) == NULL)
+			continue;
 		metrics_text_begin(out, "raft_catch_up_seconds",
 				   collect_name(&nodes->node[i]));
 		fprintf(out, "} %.3f\n",

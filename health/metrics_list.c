@@ -36,8 +36,8 @@ const struct metrics_row metrics_rows[] = {
 
 	/* --- time: how good, by which parts --- */
 	CLOCK("bound_ns", "clock_bound_seconds",
-	      "Half width of the interval that contains cluster time; "
-	      "0: none."),
+	      "Error bound of cluster time; to UTC if a reference is "
+	      "configured. +Inf: none."),
 	CLOCK_BY("part_delay_ns", "clock_bound_part_seconds", "part=\"delay\"",
 		 "Parts of the bound."),
 	CLOCK_BY("part_dispersion_ns", "clock_bound_part_seconds",
@@ -50,12 +50,11 @@ const struct metrics_row metrics_rows[] = {
 	      "Rate of cluster time against this node's raw clock, less 1."),
 	CLOCK("age_ns", "clock_age_seconds", "Age of the published clock."),
 	CLOCK("epoch", "clock_epoch",
-	      "Raft term of the leader that carries cluster time."),
+	      "Number of the epoch of cluster time; 2^62 for UTC."),
 	CLOCK("stratum", "clock_stratum",
-	      "Distance from the node that carries cluster time, which has 1; "
-	      "0: no bound."),
+	      "Distance from the node that carries cluster time, which has 1."),
 	CLOCK("timeline_bound_ns", "clock_timeline_bound_seconds",
-	      "Error bound of the timeline, which orders events; 0: none."),
+	      "Error bound of the timeline, which orders events; +Inf: none."),
 	CLOCK("utc_sources", "clock_utc_sources",
 	      "External references that agree."),
 	CLOCK("poll_ns", "clock_poll_seconds",
@@ -90,7 +89,7 @@ const struct metrics_row metrics_rows[] = {
 	CLOCK_PEER("delay_ns", "clock_peer_delay_seconds",
 		   "Round trip of the exchange in use."),
 	CLOCK_PEER("floor_ns", "clock_peer_delay_floor_seconds",
-		   "Shortest recent round trip; 0: none yet."),
+		   "Shortest recent round trip."),
 	CLOCK_PEER("jitter_ns", "clock_peer_jitter_seconds",
 		   "Variation of the offset."),
 	CLOCK_PEER("drift_ppb", "clock_peer_drift_ratio",
@@ -119,7 +118,7 @@ const struct metrics_row metrics_rows[] = {
 	CLOCK_PEER("doubtful", "clock_peer_doubtful",
 		   "1: its time packets are repeatedly far slower than TCP."),
 	CLOCK_PEER("tcp_rtt_ns", "clock_peer_tcp_rtt_seconds",
-		   "Shortest round trip of TCP to it; 0: not known."),
+		   "Shortest round trip of TCP to it."),
 
 	/* --- consensus --- */
 	RAFT("term", "raft_term", "Current term."),
@@ -133,9 +132,9 @@ const struct metrics_row metrics_rows[] = {
 	RAFT("heartbeat_ns", "raft_heartbeat_seconds",
 	     "Interval of heartbeats."),
 	RAFT("rtt_quorum_ns", "raft_quorum_rtt_seconds",
-	     "Round trip to a quorum, high side; 0: not measured."),
+	     "Round trip to a quorum, high side."),
 	RAFT("leader_silence_ns", "raft_leader_silence_seconds",
-	     "Usual longest silence of the leader; 0: not known."),
+	     "Usual longest silence of the leader."),
 	RAFT("elections_started", "raft_elections_started_total",
 	     "Times it stood for election."),
 	RAFT("elections_won", "raft_elections_won_total",
@@ -265,10 +264,10 @@ const struct metrics_row metrics_rows[] = {
 	STORAGE("failed_syncs", "storage_failed_syncs_total",
 		"Syncs of small data that the disk refused."),
 	STORAGE("file_time_ahead_ns", "storage_file_time_ahead_seconds",
-		"File time minus the wall clock; 0 except on the leader."),
+		"Leader: file time minus the wall clock."),
 	STORAGE("file_time_error_ns", "storage_file_time_error_seconds",
-		"Largest distance of cluster time from the reference or the "
-		"majority's wall clocks; 0 except on the leader."),
+		"Leader: largest distance of cluster time from the reference "
+		"or the majority's wall clocks; +Inf: unknown."),
 	STORAGE("free_bytes", "storage_free_bytes", "Free space on this disk."),
 	STORAGE("disk_full", "storage_disk_full",
 		"1: this node stores no more file data."),

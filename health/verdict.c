@@ -7,6 +7,7 @@
 
 #include "common/output/hint.h"
 #include "common/output/json_message.h"
+#include "health/known.h"
 
 void verdict_hide_paths(char *text)
 {
@@ -110,8 +111,7 @@ static void node_json(struct json *json, const struct collect_node *node)
 	json_text(json, "run_dir", node->run_dir);
 	json_message(json, "supervisor",
 		     (const ProtobufCMessage *)collect_supervisor(node));
-	json_message(json, "timesync",
-		     (const ProtobufCMessage *)collect_clock(node));
+	known_clock_json(json, "timesync", collect_clock(node));
 	json_message(json, "raft",
 		     (const ProtobufCMessage *)collect_raft(node));
 	json_message(json, "storage",

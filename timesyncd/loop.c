@@ -26,6 +26,7 @@
 #include "timesyncd/disk/driftfile.h"
 #include "timesyncd/disk/epochfile.h"
 #include "timesyncd/identity.h"
+#include "timesyncd/output/source_names.h"
 #include "timesyncd/step.h"
 
 #define LOOK_S		   0.020
@@ -450,7 +451,8 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	process_notify("WATCHDOG=1");
 	refusals_tell();
 	history_add(&daemon->history, clock_raw_ns(), clock_wall_ns(),
-		    daemon->timesync, shown_clock(&daemon->shown));
+		    daemon->timesync, shown_clock(&daemon->shown),
+		    shown_lacks_utc(&daemon->shown));
 	if (shown_wants_guarantee(&daemon->shown,
 				  timesync_clock(daemon->layers.timeline),
 				  clock_raw_ns()))
@@ -496,10 +498,31 @@ static void catch_signals(void)
 
 /* -- life ---------------------------------------------------------------- */
 
+static void name_source(const struct daemon *daemon, uint32_t id,
+			char name[SOURCE_NAMES_BYTES])
+{
+	struct references_row rows[REFERENCES_ROWS_MAX];
+
+	if (reference_is_id(id))
+		source_names_of_reference(
+			id, rows, references_rows(daemon->references, rows),
+			name);
+	else
+		snprintf(name, SOURCE_NAMES_BYTES, "relay %s",
+			 tiers_source_name(daemon->tiers, id));
+}
+
 static void story_line(void *ctx, const char *text)
 {
-	(void)ctx;
-	log_notice("%s", text);
+	struct source_mention mention;
+	char name[SOURCE_NAMES_BYTES];
+
+	if (!source_names_find(text, &mention)) {
+		log_notice("%s", text);
+		return;
+	}
+	name_source(ctx, mention.id, name);
+	log_notice("%.*s%s%s", mention.start, text, name, text + mention.end);
 }
 
 static void start_watchers(struct daemon *daemon)
@@ -724,7 +747,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 		return RFS_ERR_NOMEM;
 	daemon->settings.has_leases = !daemon->alone;
 	daemon->settings.precision_ns = stamps_precision_ns();
-	daemon->settings.story = (struct story){ .line = story_line };
+	daemon->settings.story =
+		(struct story){ .line = story_line, .ctx = daemon };
 	randombytes_buf(&daemon->settings.seed, sizeof(daemon->settings.seed));
 	stamps_read(&daemon->last);
 	open_data_dir(daemon);

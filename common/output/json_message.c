@@ -80,15 +80,29 @@ static void put_field(struct json *json, const ProtobufCMessage *message,
 	json_close(json, ']');
 }
 
-void json_message(struct json *json, const char *key,
-		  const ProtobufCMessage *message)
+void json_message_with_nulls(struct json *json, const char *key,
+			     const ProtobufCMessage *message,
+			     json_message_is_null *is_null)
 {
 	if (message == NULL) {
 		json_text(json, key, NULL);
 		return;
 	}
 	json_open(json, key, '{');
-	for (unsigned int i = 0; i < message->descriptor->n_fields; i++)
-		put_field(json, message, &message->descriptor->fields[i]);
+	for (unsigned int i = 0; i < message->descriptor->n_fields; i++) {
+		const ProtobufCFieldDescriptor *field =
+			&message->descriptor->fields[i];
+
+		if (is_null != NULL && is_null(message, field->name))
+			json_text(json, field->name, NULL);
+		else
+			put_field(json, message, field);
+	}
 	json_close(json, '}');
+}
+
+void json_message(struct json *json, const char *key,
+		  const ProtobufCMessage *message)
+{
+	json_message_with_nulls(json, key, message, NULL);
 }

@@ -12,4 +12,13 @@
 void json_message(struct json *json, const char *key,
 		  const ProtobufCMessage *message);
 
+typedef bool json_message_is_null(const ProtobufCMessage *message,
+				  const char *field);
+
+/* Like json_message(), but prints null for the fields that `is_null` chooses.
+ * It is not asked about the fields of nested messages. */
+void json_message_with_nulls(struct json *json, const char *key,
+			     const ProtobufCMessage *message,
+			     json_message_is_null *is_null);
+
 #endif

@@ -25,7 +25,10 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	printf("quality %s\n", names[status.now.quality & 3]);
-	printf("epoch %" PRIu64 "\n", status.now.epoch);
+	if (status.now.epoch == UINT64_C(1) << 62)
+		printf("epoch UTC\n");
+	else
+		printf("epoch %" PRIu64 "\n", status.now.epoch);
 	if (status.now.quality == RFSCLOCK_SYNCED ||
 	    status.now.quality == RFSCLOCK_HOLDOVER) {
 		printf("earliest %" PRId64 "\n", status.now.earliest_ns);

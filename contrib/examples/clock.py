@@ -74,7 +74,7 @@ def main():
     now = clock.now()
     names = ("unsynced", "holdover", "synced", "disrupted")
     print("quality", names[now.quality & 3])
-    print("epoch", now.epoch)
+    print("epoch", "UTC" if now.epoch == 2**62 else now.epoch)
     if names[now.quality & 3] in ("synced", "holdover"):
         print("earliest", now.earliest_ns)
         print("latest", now.latest_ns)

@@ -41,7 +41,8 @@ def main():
         exchanges = [ask(get_time, time_sync.TimeRequest)
                      for _ in range(arguments.calls)]
     delay, offset, bound, reply = min(exchanges, key=lambda each: each[0])
-    print(f"node {reply.node} epoch {reply.epoch}: this clock is "
+    epoch = "UTC" if reply.epoch == 2**62 else reply.epoch
+    print(f"node {reply.node} epoch {epoch}: this clock is "
           f"{-offset / 1e6:+.3f} ms off cluster time, +- {bound / 1e6:.3f} ms "
           f"(delay {delay / 1e6:.3f} ms)")
 

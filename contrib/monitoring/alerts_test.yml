@@ -106,6 +106,23 @@ tests:
           - exp_labels: {job: raftfs, severity: critical}
             exp_annotations: {summary: No node of raftfs gives metrics.}
 
+  - name: a clock without a bound raises an alert, unless its host reports faults
+    interval: 1m
+    input_series:
+      - {series: 'raftfs_clock_bound_seconds{instance="lost"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf}
+      - {series: 'raftfs_clock_bound_seconds{instance="node"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf}
+      - {series: 'raftfs_healthy{instance="node"}', values: 0+0x10}
+      - {series: 'raftfs_clock_bound_seconds{instance="good"}', values: 0.5+0x10}
+    alert_rule_test:
+      - {alertname: RaftfsClockUnbounded, eval_time: 9m, exp_alerts: []}
+      - alertname: RaftfsClockUnbounded
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: lost, severity: warning}
+            exp_annotations:
+              summary: The clock of lost has no error bound, and may be far off.
+              description: Run "raftfs clock sources" on that host.
+
   - name: only a disk that fills fast raises an alert
     interval: 1m
     input_series:

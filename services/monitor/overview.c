@@ -6,6 +6,7 @@
 
 #include "common/fullness.h"
 #include "health/capacity.h"
+#include "health/known.h"
 #include "health/store.h"
 #include "health/usage_summary.h"
 
@@ -35,7 +36,10 @@ static void print_clock(struct json *json,
 		return;
 	json_open(json, "clock", '{');
 	json_text(json, "quality", clock->quality);
-	json_int(json, "bound_ns", clock->bound_ns);
+	if (known_bound(clock))
+		json_int(json, "bound_ns", clock->bound_ns);
+	else
+		json_text(json, "bound_ns", NULL);
 	if (clock->utc_quality[0] != '\0')
 		json_text(json, "utc_quality", clock->utc_quality);
 	json_close(json, '}');

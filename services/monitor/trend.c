@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "health/known.h"
 #include "proto/activity.h"
 
 #define UNKNOWN INT64_MIN
@@ -66,10 +67,7 @@ static void take_clock(int64_t point[TREND_KINDS], const char *name,
 
 static int64_t bound_of(const DistributedFs__TimesyncStatus *clock)
 {
-	if (clock == NULL || (strcmp(clock->quality, "SYNCED") != 0 &&
-			      strcmp(clock->quality, "HOLDOVER") != 0))
-		return UNKNOWN;
-	return clock->bound_ns;
+	return known_bound(clock) ? clock->bound_ns : UNKNOWN;
 }
 
 static void take_counters(int64_t point[TREND_KINDS],

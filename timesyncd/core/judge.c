@@ -245,7 +245,7 @@ static void follow(struct timesync *t, int64_t raw_ns)
 
 	switch (got.verdict) {
 	case SELECT_NOTHING:
-		publication_none(t, raw_ns, "no witness of this epoch yet");
+		publication_none(t, raw_ns, "no source has given the time of this epoch yet");
 		break;
 	case SELECT_LEADER_BROKE:
 		publication_none(t, raw_ns,

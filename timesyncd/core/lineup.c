@@ -276,10 +276,9 @@ static void set_target(struct lineup *lineup, struct lineup_seat *seat,
 	seat->target = *target;
 	seat->duplicate = false;
 	if (target->address[0] != '\0' && original_of(lineup, seat) == NULL)
-		story(&lineup->story,
-		      "NTP server %s: asking %s port %u%s, as node %" PRIu32,
+		story(&lineup->story, "NTP server %s: asking %s port %u%s",
 		      name->host, target->address, target->port,
-		      name->nts ? " with NTS" : "", seat->id);
+		      name->nts ? " with NTS" : "");
 }
 
 static void move(struct lineup *lineup, struct lineup_seat *seat,

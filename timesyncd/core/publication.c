@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "common/check.h"
+#include "common/epoch.h"
 #include "common/units.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/sigma.h"
@@ -221,12 +222,13 @@ static void publish(struct timesync *t, enum timesync_quality quality,
 		[TIMESYNC_SYNCED] = "SYNCED",
 		[TIMESYNC_DISRUPTED] = "DISRUPTED",
 	};
+	char epoch[EPOCH_NAME_BYTES];
 
 	if (quality != t->clock.quality)
-		story(&t->config.story,
-		      "clock %s, was %s, epoch %" PRIu64 "%s%s", names[quality],
-		      names[t->clock.quality], t->epoch.number,
-		      *why ? ": " : "", why);
+		story(&t->config.story, "clock %s, was %s, epoch %s%s%s",
+		      names[quality], names[t->clock.quality],
+		      epoch_name(t->epoch.number, epoch), *why ? ": " : "",
+		      why);
 	t->clock.quality = quality;
 	t->clock.epoch = t->epoch.number;
 	t->clock.disruptions = t->disruptions;

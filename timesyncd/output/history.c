@@ -42,7 +42,7 @@ void history_put(struct history *history, const struct history_point *point)
 
 void history_add(struct history *history, int64_t raw_ns, int64_t wall_ns,
 		 const struct timesync *timesync,
-		 const struct timesync_clock *clock)
+		 const struct timesync_clock *clock, bool lacks_utc)
 {
 	struct interval now = timesync_clock_at(clock, raw_ns);
 	const bool has_time = !interval_is_empty(
@@ -55,7 +55,7 @@ void history_add(struct history *history, int64_t raw_ns, int64_t wall_ns,
 
 	if (!is_due(history, raw_ns))
 		return;
-	if (!interval_is_empty(now)) {
+	if (!interval_is_empty(now) && !lacks_utc) {
 		point.bound_ns = (now.high_ns - now.low_ns) / 2;
 		point.to_wall_ns = now.low_ns + point.bound_ns - wall_ns;
 	}

@@ -40,10 +40,11 @@ struct history {
 	int64_t every_ns; /* the spacing; 0 means HISTORY_EVERY_NS */
 };
 
-/* Records the clock as a new point, if the last point is old enough. */
+/* Records the clock as a new point, if the last point is old enough. With
+ * lacks_utc, the clock stands in for UTC, and the point gets no bound. */
 void history_add(struct history *history, int64_t raw_ns, int64_t wall_ns,
 		 const struct timesync *timesync,
-		 const struct timesync_clock *clock);
+		 const struct timesync_clock *clock, bool lacks_utc);
 
 /* Appends a finished point, if a point is due. */
 void history_put(struct history *history, const struct history_point *point);

@@ -136,7 +136,7 @@ static void describe(void *ctx, DistributedFs__TimeHost *host)
 	host->quality = (char *)names[clock->quality];
 	host->epoch = clock->epoch;
 	host->poll_ns = timesync_poll_ns(tiers->host.timesync);
-	if (!interval_is_empty(now))
+	if (!interval_is_empty(now) && !tiers->host.fallback->lost)
 		host->bound_ns = (now.high_ns - now.low_ns) / 2;
 	if (tiers->followers != NULL)
 		host->followers =
@@ -492,6 +492,14 @@ void tiers_status(struct tiers *tiers, DistributedFs__TimesyncStatus *status)
 		fill_candidate(tiers, i, status);
 	status->n_peers = tiers->follower.count;
 	status->peers = tiers->row_pointers;
+}
+
+const char *tiers_source_name(const struct tiers *tiers, uint32_t id)
+{
+	const struct source *source =
+		tiers->follows ? sources_find(tiers->sources, id) : NULL;
+
+	return source != NULL ? source->name : "(unknown)";
 }
 
 enum rfs_err tiers_survey(struct tiers *tiers, struct control_server *server)

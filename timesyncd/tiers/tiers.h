@@ -89,6 +89,9 @@ void tiers_second(struct tiers *tiers);
  * until the next call. */
 void tiers_status(struct tiers *tiers, DistributedFs__TimesyncStatus *status);
 
+/* Returns the name of a follower's source, valid until the next event. */
+const char *tiers_source_name(const struct tiers *tiers, uint32_t id);
+
 /* Begins to collect the rows of `raftfs clock tree`, and answers the request
  * CONTROL_TREE when they are complete. Errors: BUSY, NOMEM. */
 RFS_MUST_USE enum rfs_err tiers_survey(struct tiers *tiers,

@@ -30,6 +30,13 @@ const char *clock_dominant(const DistributedFs__TimesyncStatus *clock,
 /* Formats a duration with its sign, such as "+12.3 us", and returns `text`. */
 const char *clock_signed(int64_t ns, char text[32]);
 
+/* Formats a rate in ppm with its sign; "-" unless it is known. */
+const char *clock_ppm(bool is_known, int32_t ppb, char text[24]);
+
+/* Returns the width that a column of epochs needs for this one. The epochs of a
+ * mesh have twelve digits. */
+int clock_epoch_width(uint64_t epoch);
+
 /* Returns the character that shows a peer's state, as in `chronyc sources`: '*'
  * the leader, '+' agrees, 'x' falseticker, '-' not asked at present, '?' has no
  * vote now. */

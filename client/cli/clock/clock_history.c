@@ -36,15 +36,15 @@ static DistributedFs__ControlReply *fetch(const struct collect_node *node)
 static void print_point(const char *name,
 			const DistributedFs__TimesyncPoint *at)
 {
-	char age[24], offset[32], bound[24];
+	char age[24], offset[32], bound[24], drift[24];
 
-	printf("%-8s %12s  %-9s %12s %12s %+10.3f\n", name,
+	printf("%-8s %12s  %-9s %12s %12s %10s\n", name,
 	       units_format_duration(at->age_ns, age, sizeof(age)), at->quality,
 	       at->bound_ns < 0 ? "-" : clock_signed(at->to_wall_ns, offset),
 	       at->bound_ns < 0 ? "-"
 				: units_format_duration(at->bound_ns, bound,
 							sizeof(bound)),
-	       (double)at->drift_ppb / 1e3);
+	       clock_ppm(at->bound_ns >= 0, at->drift_ppb, drift));
 }
 
 int clock_history(const struct cli *cli, const struct collect_nodes *nodes)

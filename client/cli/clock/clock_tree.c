@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/clock/clock.h"
+#include "common/epoch.h"
 #include "common/output/json_message.h"
 #include "client/cli/target.h"
 #include "client/lib/control.h"
@@ -18,6 +20,7 @@
 
 struct tree {
 	DistributedFs__TimeHost **hosts;
+	int epoch_width;
 	bool *shown;
 	size_t count;
 };
@@ -60,7 +63,15 @@ static int in_order(const void *a, const void *b)
 	return order != 0 ? order : strverscmp(x->address, y->address);
 }
 
-static void print_host(const DistributedFs__TimeHost *host, int depth)
+/* A host that has lost UTC is in HOLDOVER, and reports a bound of 0. */
+static bool has_bound(const DistributedFs__TimeHost *host)
+{
+	return host->bound_ns > 0 && (strcmp(host->quality, "SYNCED") == 0 ||
+				      strcmp(host->quality, "HOLDOVER") == 0);
+}
+
+static void print_host(const DistributedFs__TimeHost *host, int depth,
+		       int epoch_width)
 {
 	char tier[12] = "-", bound[24] = "-", delay[24] = "-", epoch[24] = "-";
 	int indent = depth < NAME_WIDTH / 2 ? 2 * depth : NAME_WIDTH;
@@ -68,18 +79,17 @@ static void print_host(const DistributedFs__TimeHost *host, int depth)
 	if (host->tier != 0)
 		snprintf(tier, sizeof(tier), "%" PRIu32, host->tier);
 	if (host->epoch != 0)
-		snprintf(epoch, sizeof(epoch), "%" PRIu64, host->epoch);
-	if (strcmp(host->quality, "SYNCED") == 0 ||
-	    strcmp(host->quality, "HOLDOVER") == 0)
+		epoch_name(host->epoch, epoch);
+	if (has_bound(host))
 		units_format_duration(host->bound_ns, bound, sizeof(bound));
-	if (host->source[0] != '\0')
+	if (host->source[0] != '\0' && host->delay_ns > 0)
 		units_format_duration(host->delay_ns, delay, sizeof(delay));
-	printf("%*s%-*s %-5s %4s %-8s %-9s %6s %10s %10s %7" PRIu32
+	printf("%*s%-*s %-5s %4s %-8s %-9s %*s %10s %10s %7" PRIu32
 	       "  %s%s%s\n",
 	       indent, "", NAME_WIDTH - indent, host->name, host->role, tier,
 	       host->site[0] != '\0' ? host->site : "-",
-	       host->quality[0] != '\0' ? host->quality : "-", epoch, bound,
-	       delay, host->sources, host->address,
+	       host->quality[0] != '\0' ? host->quality : "-", epoch_width,
+	       epoch, bound, delay, host->sources, host->address,
 	       host->why[0] != '\0' ? "  " : "", host->why);
 }
 
@@ -89,7 +99,7 @@ static void print_branch(struct tree *tree, size_t at, int depth)
 	const DistributedFs__TimeHost *host = tree->hosts[at];
 
 	tree->shown[at] = true;
-	print_host(host, depth);
+	print_host(host, depth, tree->epoch_width);
 	for (size_t i = 0; i < tree->count && rank_of(host) > 0; i++)
 		if (!tree->shown[i] &&
 		    strcmp(tree->hosts[i]->source, host->name) == 0)
@@ -113,9 +123,14 @@ static int print_tree(struct tree *tree, size_t synced)
 	tree->shown = calloc(tree->count + 1, sizeof(*tree->shown));
 	if (tree->shown == NULL)
 		return cli_fail("clock tree", RFS_ERR_NOMEM);
-	printf("%-*s %-5s %4s %-8s %-9s %6s %10s %10s %7s  %s\n", NAME_WIDTH,
-	       "host", "role", "tier", "site", "quality", "epoch", "bound +-",
-	       "delay", "sources", "address");
+	tree->epoch_width = clock_epoch_width(0);
+	for (size_t i = 0; i < tree->count; i++)
+		tree->epoch_width =
+			MAX(tree->epoch_width,
+			    clock_epoch_width(tree->hosts[i]->epoch));
+	printf("%-*s %-5s %4s %-8s %-9s %*s %10s %10s %7s  %s\n", NAME_WIDTH,
+	       "host", "role", "tier", "site", "quality", tree->epoch_width,
+	       "epoch", "bound +-", "delay", "sources", "address");
 	for (int pass = 0; pass < 2; pass++)
 		for (int rank = 2; rank >= 0; rank--)
 			for (size_t i = 0; i < tree->count; i++)
@@ -129,6 +144,12 @@ static int print_tree(struct tree *tree, size_t synced)
 	return CLI_OK;
 }
 
+static bool is_missing_bound(const ProtobufCMessage *host, const char *field)
+{
+	return strcmp(field, "bound_ns") == 0 &&
+	       !has_bound((const DistributedFs__TimeHost *)host);
+}
+
 static void print_json(const struct tree *tree)
 {
 	struct json json;
@@ -138,7 +159,8 @@ static void print_json(const struct tree *tree)
 	json_int(&json, "version", 1);
 	json_open(&json, "hosts", '[');
 	for (size_t i = 0; i < tree->count; i++)
-		json_message(&json, NULL, &tree->hosts[i]->base);
+		json_message_with_nulls(&json, NULL, &tree->hosts[i]->base,
+					is_missing_bound);
 	json_close(&json, ']');
 	json_close(&json, '}');
 }

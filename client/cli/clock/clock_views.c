@@ -2,10 +2,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/clock/clock.h"
-#include "common/output/json_message.h"
+#include "common/epoch.h"
 #include "common/units.h"
+#include "health/known.h"
 #include "shm/clockpage.h"
 
 /* The meaning of each part of the bound, and how to reduce it. */
@@ -59,6 +61,21 @@ const char *clock_signed(int64_t ns, char text[32])
 	return text;
 }
 
+const char *clock_ppm(bool is_known, int32_t ppb, char text[24])
+{
+	if (!is_known)
+		return "-";
+	snprintf(text, 24, "%+.3f", ppb / 1e3);
+	return text;
+}
+
+int clock_epoch_width(uint64_t epoch)
+{
+	char text[EPOCH_NAME_BYTES];
+
+	return MAX((int)strlen(epoch_name(epoch, text)), 6);
+}
+
 char clock_mark(const DistributedFs__TimesyncStatus *clock,
 		const DistributedFs__TimesyncPeer *peer)
 {
@@ -81,6 +98,19 @@ static const char *offset_of(const DistributedFs__TimesyncPeer *peer,
 			     char text[32])
 {
 	return peer->claims ? clock_signed(peer->offset_ns, text) : "-";
+}
+
+/* Formats the peer's delay or jitter. */
+static const char *measured(const DistributedFs__TimesyncPeer *peer, int64_t ns,
+			    char text[24])
+{
+	return known_delay(peer) ? units_format_duration(ns, text, 24) : "-";
+}
+
+static const char *epoch_of(const DistributedFs__TimesyncStatus *clock,
+			    char text[EPOCH_NAME_BYTES])
+{
+	return clock->epoch != 0 ? epoch_name(clock->epoch, text) : "-";
 }
 
 /* Why it has no vote; or, where it has one, why its way is not trusted. */
@@ -151,22 +181,24 @@ static void print_timeline(const DistributedFs__TimesyncStatus *clock)
  * of day. It was read over a socket: good to a fraction of a millisecond. */
 static void print_clock(const char *name,
 			const DistributedFs__TimesyncStatus *clock,
-			int64_t wall_ns)
+			int64_t wall_ns, int epoch_width)
 {
 	char offset[32] = "-", bound[24] = "-", dominant[48] = "-";
-	char part[24], age[24];
+	char part[24], age[24], drift[24], epoch[EPOCH_NAME_BYTES];
 	int64_t part_ns;
 	const char *part_name = clock_dominant(clock, &part_ns);
 
-	if (clock->cluster_ns != 0) {
+	if (clock->cluster_ns != 0)
 		clock_signed(clock->cluster_ns - wall_ns, offset);
+	if (known_bound(clock)) {
 		units_format_duration(clock->bound_ns, bound, sizeof(bound));
 		snprintf(dominant, sizeof(dominant), "%s %s", part_name,
 			 units_format_duration(part_ns, part, sizeof(part)));
 	}
-	printf("%-8s %-9s %6" PRIu64 " %12s %12s  %-22s %+9.3f %10s\n", name,
-	       clock->quality, clock->epoch, offset, bound, dominant,
-	       (double)clock->drift_ppb / 1e3,
+	printf("%-8s %-9s %*s %12s %12s  %-22s %9s %10s\n", name,
+	       clock->quality, epoch_width, epoch_of(clock, epoch), offset,
+	       bound, dominant,
+	       clock_ppm(clock->cluster_ns != 0, clock->drift_ppb, drift),
 	       units_format_duration(clock->age_ns, age, sizeof(age)));
 	if (clock->why[0] != '\0')
 		printf("         %s\n", clock->why);
@@ -185,22 +217,39 @@ static void print_peer(const char *name,
 
 	printf("%-8s %-8s   %03o %12s %12s %12s %10s  %s\n", name, peer->name,
 	       peer->reach & 0377, offset_of(peer, offset),
-	       units_format_duration(peer->delay_ns, delay, sizeof(delay)),
-	       units_format_duration(peer->jitter_ns, jitter, sizeof(jitter)),
-	       age_of(peer, age), peer->why);
+	       measured(peer, peer->delay_ns, delay),
+	       measured(peer, peer->jitter_ns, jitter), age_of(peer, age),
+	       peer->why);
+}
+
+static int widest_epoch(const struct collect_nodes *nodes)
+{
+	int width = clock_epoch_width(0);
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__TimesyncStatus *clock =
+			collect_clock(&nodes->node[i]);
+
+		if (clock != NULL)
+			width = MAX(width, clock_epoch_width(clock->epoch));
+	}
+	return width;
 }
 
 void clock_show_overview(const struct collect_nodes *nodes)
 {
-	printf("%-8s %-9s %6s %12s %12s  %-22s %9s %10s\n", "node", "quality",
-	       "epoch", "to wall", "bound +-", "dominant part", "drift ppm",
-	       "age");
+	const int epoch_width = widest_epoch(nodes);
+
+	printf("%-8s %-9s %*s %12s %12s  %-22s %9s %10s\n", "node", "quality",
+	       epoch_width, "epoch", "to wall", "bound +-", "dominant part",
+	       "drift ppm", "age");
 	for (size_t i = 0; i < nodes->count; i++) {
 		const char *name = collect_name(&nodes->node[i]);
 
 		if (collect_clock(&nodes->node[i]) != NULL)
 			print_clock(name, collect_clock(&nodes->node[i]),
-				    nodes->node[i].timesync_wall_ns);
+				    nodes->node[i].timesync_wall_ns,
+				    epoch_width);
 		else
 			printf("%-8s timesyncd does not answer\n", name);
 	}
@@ -224,8 +273,9 @@ static void print_bound(const DistributedFs__TimesyncStatus *clock)
 	char text[24];
 
 	sizes_of(clock, ns);
-	if (clock->cluster_ns == 0) {
-		printf("  bound         none\n");
+	if (!known_bound(clock)) {
+		printf("  bound         none%s\n",
+		       clock->utc_quality[0] != '\0' ? " to UTC" : "");
 		return;
 	}
 	printf("  bound         %s, growing by %.1f ppm; of it:\n",
@@ -262,6 +312,19 @@ static void print_host_clock(const DistributedFs__TimesyncStatus *clock)
 		       clock->tai_offset_s);
 }
 
+/* A follower's leader is its best source, which may be a relay. */
+static void print_leader(const DistributedFs__TimesyncStatus *clock)
+{
+	if (clock->leader == 0)
+		return;
+	for (size_t i = 0; clock->tier > 1 && i < clock->n_peers; i++)
+		if (clock->peers[i]->node == clock->leader) {
+			printf(", led by %s", clock->peers[i]->name);
+			return;
+		}
+	printf(", led by node %" PRIu32, clock->leader);
+}
+
 static void print_tracking(const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
@@ -276,9 +339,8 @@ static void print_tracking(const struct collect_node *node)
 	       clock->why[0] != '\0' ? ": " : "", clock->why);
 	print_utc("  UTC           ", clock);
 	print_timeline(clock);
-	printf("  epoch         %" PRIu64, clock->epoch);
-	if (clock->leader != 0)
-		printf(", led by node %" PRIu32, clock->leader);
+	printf("  epoch         %s", epoch_of(clock, text));
+	print_leader(clock);
 	if (clock->stratum != 0)
 		printf(", stratum %" PRIu32, clock->stratum);
 	printf("\n");
@@ -290,7 +352,9 @@ static void print_tracking(const struct collect_node *node)
 		printf("  leap          %s\n", leap_of(clock));
 	print_host_clock(clock);
 	print_bound(clock);
-	printf("  drift         %+.3f ppm\n", (double)clock->drift_ppb / 1e3);
+	if (clock->cluster_ns != 0)
+		printf("  drift         %+.3f ppm\n",
+		       (double)clock->drift_ppb / 1e3);
 	printf("  published     %s ago\n",
 	       units_format_duration(clock->age_ns, text, sizeof(text)));
 	printf("  poll          every %s\n",
@@ -352,8 +416,7 @@ static void print_source(const char *name,
 
 	printf("%c %-8s %-8s %03o %10s %12s %12s  ", clock_mark(clock, peer),
 	       name, peer->name, peer->reach & 0377, age_of(peer, age),
-	       offset_of(peer, offset),
-	       units_format_duration(peer->delay_ns, delay, sizeof(delay)));
+	       offset_of(peer, offset), measured(peer, peer->delay_ns, delay));
 	/* The members of a pool have one name. */
 	if (peer->server_address[0] != '\0')
 		printf("%s at %s%s",
@@ -374,17 +437,19 @@ static void print_statistics(const char *name,
 			     const DistributedFs__TimesyncStatus *clock,
 			     const DistributedFs__TimesyncPeer *peer)
 {
-	char jitter[24], span[24], tcp[24];
+	char jitter[24], span[24], tcp[24], drift[24], skew[24] = "-";
 
-	printf("%c %-8s %-8s %4" PRIu32 " %10s %+10.3f %8.3f %10s %8" PRIu64
+	if (peer->points > 1)
+		snprintf(skew, sizeof(skew), "%.3f", peer->skew_ppb / 1e3);
+	printf("%c %-8s %-8s %4" PRIu32 " %10s %10s %8s %10s %8" PRIu64
 	       " %8" PRIu64 " %8" PRIu64 " %8" PRIu64 " %8" PRIu64 " %8" PRIu64
 	       " %10s\n",
 	       clock_mark(clock, peer), name, peer->name, peer->points,
 	       units_format_duration(peer->span_ns, span, sizeof(span)),
-	       (double)peer->drift_ppb / 1e3, (double)peer->skew_ppb / 1e3,
-	       units_format_duration(peer->jitter_ns, jitter, sizeof(jitter)),
-	       peer->asked, peer->answered, peer->timeouts, peer->rejected,
-	       peer->withheld, peer->doubted,
+	       clock_ppm(known_drift(peer), peer->drift_ppb, drift), skew,
+	       measured(peer, peer->jitter_ns, jitter), peer->asked,
+	       peer->answered, peer->timeouts, peer->rejected, peer->withheld,
+	       peer->doubted,
 	       peer->tcp_rtt_ns > 0 ? units_format_duration(peer->tcp_rtt_ns,
 							    tcp, sizeof(tcp))
 				    : "-");
@@ -447,9 +512,8 @@ void clock_print_json(const struct collect_nodes *nodes)
 	for (size_t i = 0; i < nodes->count; i++) {
 		json_open(&json, NULL, '{');
 		json_text(&json, "name", collect_name(&nodes->node[i]));
-		json_message(
-			&json, "clock",
-			(ProtobufCMessage *)collect_clock(&nodes->node[i]));
+		known_clock_json(&json, "clock",
+				 collect_clock(&nodes->node[i]));
 		json_close(&json, '}');
 	}
 	json_close(&json, ']');

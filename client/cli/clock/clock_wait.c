@@ -7,6 +7,7 @@
 #include "client/cli/clock/clock.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "health/known.h"
 #include "proto/sockets.h"
 
 #define GAP_NS (100 * NS_PER_MS)
@@ -60,6 +61,9 @@ static bool is_ready(const struct collect_node *node,
 	else if (!options->host && strcmp(clock->quality, "SYNCED") != 0)
 		snprintf(missing, bytes, "%s%s%s", clock->quality,
 			 clock->why[0] != '\0' ? ": " : "", clock->why);
+	else if (options->bound_ns > 0 && !known_bound(clock))
+		snprintf(missing, bytes, "the clock has no bound%s",
+			 clock->utc_quality[0] != '\0' ? " to UTC" : "");
 	else if (options->bound_ns > 0 && clock->bound_ns > options->bound_ns)
 		snprintf(missing, bytes, "the bound is %s, not %s",
 			 units_format_duration(clock->bound_ns, is, sizeof(is)),

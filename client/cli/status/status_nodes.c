@@ -7,6 +7,7 @@
 
 #include "common/output/show.h"
 #include "common/units.h"
+#include "health/known.h"
 #include "health/roles.h"
 
 #define UNKNOWN	   (-1)
@@ -69,8 +70,7 @@ static struct node_row node_row(const struct collect_node *node)
 		row.free_bytes = UNKNOWN;
 	for (size_t i = 0; supervisor && i < supervisor->n_children; i++)
 		row.restarts += supervisor->children[i]->restarts;
-	if (clock && (strcmp(clock->quality, "SYNCED") == 0 ||
-		      strcmp(clock->quality, "HOLDOVER") == 0))
+	if (clock && known_bound(clock))
 		row.bound_ns = clock->bound_ns;
 	if (raft == NULL)
 		return row;
@@ -81,10 +81,13 @@ static struct node_row node_row(const struct collect_node *node)
 		row.release = raft->release;
 	if (raft->from_page)
 		return row;
-	row.sync_ns =
-		raft->sync_now_ns > 0 ? raft->sync_now_ns : raft->fsync_p50_ns;
+	if (raft->sync_now_ns > 0)
+		row.sync_ns = raft->sync_now_ns;
+	else if (raft->fsync_p50_ns > 0)
+		row.sync_ns = raft->fsync_p50_ns;
 	row.leads = strcmp(raft->role, "leader") == 0;
-	row.heartbeat_ns = raft->heartbeat_ns;
+	if (raft->heartbeat_ns > 0)
+		row.heartbeat_ns = raft->heartbeat_ns;
 	row.heartbeat_why = raft->heartbeat_why;
 	if (raft->heartbeat_reason[0] != '\0')
 		row.heartbeat_reason = raft->heartbeat_reason;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "health/known.h"
 #include "proto/activity.h"
 #include "proto/load_table.h"
 
@@ -125,7 +126,7 @@ static void add_node(struct top_table *table, const struct spans *spans)
 	if (spans->storaged.now != &no_activity)
 		fill_requests(row, &spans->storaged);
 	row->number[TOP_COMMIT_P99] = SUMMARY(&spans->raftd, commit).p99_ns;
-	if (clock != NULL && clock->bound_ns > 0)
+	if (known_bound(clock))
 		row->number[TOP_CLOCK_BOUND] = (double)clock->bound_ns;
 }
 

@@ -68,7 +68,7 @@ function loadCharts({ trend }) {
   ];
 }
 
-export const boundOf = (clock) => ["SYNCED", "HOLDOVER"].includes(clock?.quality) ? clock.bound_ns : null;
+export const boundOf = (clock) => clock?.bound_ns ?? null;
 
 function clockCharts({ self, nodes, trend }) {
   const perNode = (kind) => nodes.filter(({ name }) => Object.hasOwn(trend.nodes, name))

@@ -219,7 +219,7 @@ function describeClock(clock) {
   const bounded = boundOf(clock) !== null;
   return [toned(clock.quality === "SYNCED" ? "good" : "warning", clock.quality.toLowerCase()),
     bounded && ` ± ${duration(clock.bound_ns)}`,
-    bounded && clock.utc_quality && (clock.utc_quality === "UNSYNCED" ? "; no bound to UTC" : " to UTC")];
+    clock.utc_quality && (bounded ? " to UTC" : "; no bound to UTC")];
 }
 
 function describeLease(raft) {

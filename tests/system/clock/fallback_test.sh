@@ -21,7 +21,8 @@ all_show() { # a jq condition
 	for name in n1 n2 n3 leaf; do [ "$(of $name "$1")" = true ] || return 1; done
 }
 HAS_UTC='.quality == "SYNCED" and .utc_quality == "SYNCED" and .utc_bound_ns > 0 and .epoch > 4e18'
-FELL_BACK='.quality == "HOLDOVER" and .utc_quality == "UNSYNCED" and .utc_bound_ns == -1 and .epoch < 1000'
+FELL_BACK='.quality == "HOLDOVER" and .utc_quality == "UNSYNCED" and .utc_bound_ns == -1 and .epoch < 1000
+	and .bound_ns == null and .timeline_bound_ns > 0'
 leap_indicator() { python3 tests/system/clock/ntp.py query 127.0.0.1 | cut -d' ' -f1; }
 serves_last_utc() {
 	python3 tests/system/clock/ntp.py query 127.0.0.1 |
@@ -36,7 +37,7 @@ reads_without_a_quorum() {
 }
 says_utc_is_unknown() {
 	{ on n1 status nodes --json || true; } |
-		jq -ne '[input.nodes[] | select(.clock == "HOLDOVER" and .utc == "UNSYNCED")] | length == 3' &&
+		jq -ne '[input.nodes[] | select(.clock == "HOLDOVER" and .utc == "UNSYNCED" and .bound_ns == null)] | length == 3' &&
 		[[ $(on n1 status) == *"UTC unknown"* ]]
 }
 has_fault() { on n1 status --json | jq -r ".faults[] | select(.code == \"$1\") | .fault" | grep -q "$2"; }
@@ -58,11 +59,22 @@ done
 run_alone leaf leaf 40
 await all_show "$HAS_UTC" && [ "$(leap_indicator)" = 0 ]
 ok "all hosts show UTC" $?
+names_the_epoch() { on n1 clock | grep -E '^n1 +SYNCED +UTC ' && on n1 clock tree | grep -E ' leaf .* UTC '; }
+await names_the_epoch
+ok "the tables call that epoch UTC" $?
 disruptions=$(of n1 .disruptions)
 
 kernel_says -1
 await all_show "$FELL_BACK"
 ok "without the reference they keep a bound, in another epoch" $?
+shows_no_bound() { # name
+	{ on "$1" metrics; on "$1" clock; on "$1" clock tree; } >"$W/shown"
+	grep -q '^raftfs_clock_bound_seconds.* +Inf$' "$W/shown" &&
+		grep -Eq "^$1 +HOLDOVER +[0-9]+ +[^ ]+ [^ ]+ +-  - " "$W/shown" &&
+		grep -Eq "^ *$1 .* HOLDOVER +[0-9]+ +- " "$W/shown"
+}
+await shows_no_bound n1 && await shows_no_bound leaf
+ok "but metrics and tables show no bound, because it is not to UTC" $?
 await serves_last_utc
 ok "NTP clients get the last UTC, at a worse stratum" $?
 expect_fault UTC_LOST 'n1: no bound to UTC: system: '

@@ -6,6 +6,7 @@
     host_figures.py durations                 the input, JSON or metrics, has no duration beyond TEST_S
 """
 import json
+import math
 import os
 import re
 import sys
@@ -86,6 +87,8 @@ def check_durations() -> None:
 
 
 def may_be_long(name: str, seconds: float) -> bool:
+    if name.endswith("_bound_seconds") and seconds == math.inf:  # no bound
+        return True
     return abs(seconds - time.time()) < TEST_S or name.endswith(LONG_BY_DEFINITION)
 
 

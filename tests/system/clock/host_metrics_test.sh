@@ -39,6 +39,8 @@ ok "a host without a bound has no offset" $?
 falls_back() { ! prints_offset 2 && grep -q '^raftfs_clock_quality.*HOLDOVER"} 1' "$W/metrics"; }
 wait_until 60 falls_back && ! grep ^raftfs_clock_host_offset "$W/metrics"
 ok "nor has a host whose servers are silent" $?
+grep -q '^raftfs_clock_bound_seconds{.*} +Inf$' "$W/metrics" && ! grep ^raftfs_clock_peer_delay "$W/metrics"
+ok "its bound is infinite, and its servers have no round trip" $?
 "$ON" 2 python3 tests/system/clock/ntp.py serve 10.77.7.2 123 1000 &
 kill -HUP "${supervisor_pid[2]}" # ends the pause after unanswered requests
 start 1

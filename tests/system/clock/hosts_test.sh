@@ -100,7 +100,7 @@ is_seen_before_holdover() {
 start_alone
 expect_offsets "without a bound, offsets count from the wall clock" 4 \
 	127.0.0.11=$SERVER_AHEAD_S 127.0.0.12=-$SERVER_AHEAD_S 127.0.0.13=-
-wait_until 10 is_seen_before_holdover && grep -E '^\S+ +UNSYNCED +[0-9]+ +- +-  - ' "$W/shown"
+wait_until 10 is_seen_before_holdover && grep -E '^\S+ +UNSYNCED +(UTC|-) +- +-  - ' "$W/shown"
 ok "and the host has no distance to its wall clock, and no bound" $?
 for view in 'clock --json' metrics; do
 	read -ra words <<<"$view"

@@ -158,7 +158,7 @@ for n in 1 2; do
 	wait_until 20 answers 4 "$n" 'offset < 0.005 && offset < distance + 0.002'
 	ok "UTC is within what it claims" $?
 	query 4 "$n"
-	wait_until 5 grep -q 'node 2000002 is a falseticker' "$W/n$n/log"
+	wait_until 5 grep -q 'NTP server 10.77.7.3 at 10.77.7.3:123 is a falseticker' "$W/n$n/log"
 	ok "node $n names the liar" $?
 done
 ! grep 'out of order' "$W"/n[12]/log

@@ -230,11 +230,86 @@ static void labels_are_unique_and_escaped(void **state)
 	free(text);
 }
 
+static char *text_of_clock(DistributedFs__TimesyncStatus *clock)
+{
+	DistributedFs__ControlReply reply = DISTRIBUTED_FS__CONTROL_REPLY__INIT;
+	const struct collect_node node = {.name = "h", .timesync = &reply};
+	char *text = NULL;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+
+	reply.timesync = clock;
+	metrics_print_clock(&node, out);
+	fclose(out);
+	return text;
+}
+
+static void only_a_bound_to_the_wanted_time_is_finite(void **state)
+{
+	static const struct {
+		char *quality, *utc_quality;
+		bool is_finite;
+	} cases[] = {
+		{"SYNCED", "", true},
+		{"HOLDOVER", "", true},
+		{"HOLDOVER", "HOLDOVER", true},
+		{"UNSYNCED", "", false},
+		{"HOLDOVER", "UNSYNCED", false},
+		{"DISRUPTED", "", false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		DistributedFs__TimesyncStatus clock =
+			DISTRIBUTED_FS__TIMESYNC_STATUS__INIT;
+
+		clock.quality = cases[i].quality;
+		clock.utc_quality = cases[i].utc_quality;
+		clock.bound_ns = 2;
+		char *text = text_of_clock(&clock);
+
+		assert_line(
+			text,
+			cases[i].is_finite
+				? "clock_bound_seconds{node=\"h\"} 0.000000002"
+				: "clock_bound_seconds{node=\"h\"} +Inf");
+		assert_int_equal(strstr(text, "bound_part_seconds{") != NULL,
+				 cases[i].is_finite);
+		assert_line(text, "timeline_bound_seconds{node=\"h\"} +Inf");
+		free(text);
+	}
+}
+
+static void what_was_never_measured_is_absent(void **state)
+{
+	static const char *const series[] = {
+		"clock_stratum{",
+		"clock_epoch{",
+		"clock_peer_delay_seconds{",
+		"clock_peer_delay_floor_seconds{",
+		"clock_peer_jitter_seconds{",
+		"clock_peer_tcp_rtt_seconds{",
+		"raft_quorum_rtt_seconds{",
+		"raft_leader_silence_seconds{",
+		"raft_fsync_median_seconds{",
+		"raft_fsync_p99_seconds{",
+	};
+	char *text = text_of_scene();
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(series) / sizeof(series[0]); i++)
+		if (strstr(text, series[i]) != NULL)
+			fail_msg("%s is shown", series[i]);
+	free(text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_row_shows_a_number_of_its_message),
 		cmocka_unit_test(names_tell_the_unit),
+		cmocka_unit_test(only_a_bound_to_the_wanted_time_is_finite),
+		cmocka_unit_test(what_was_never_measured_is_absent),
 		cmocka_unit_test(buckets_are_cumulative_and_exact),
 		cmocka_unit_test(labels_are_unique_and_escaped),
 		cmocka_unit_test(rows_of_one_name_lie_together_and_differ),

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "client/cli/clock/clock.h"
+#include "common/epoch.h"
 
 static void the_largest_part_dominates(void **state)
 {
@@ -56,12 +57,24 @@ static void a_sign_is_always_shown(void **state)
 	assert_int_equal(clock_signed(-1500, text)[0], '-');
 }
 
+static void the_column_of_epochs_fits_each_kind(void **state)
+{
+	(void)state;
+	char text[EPOCH_NAME_BYTES];
+
+	assert_string_equal(epoch_name(EPOCH_UTC, text), "UTC");
+	assert_string_equal(epoch_name(7, text), "7");
+	assert_int_equal(clock_epoch_width(EPOCH_UTC), clock_epoch_width(7));
+	assert_int_equal(clock_epoch_width(UINT64_C(115164400001)), 12);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_largest_part_dominates),
 		cmocka_unit_test(each_source_has_the_mark_of_its_vote),
 		cmocka_unit_test(a_sign_is_always_shown),
+		cmocka_unit_test(the_column_of_epochs_fits_each_kind),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
