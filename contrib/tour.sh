@@ -16,6 +16,7 @@ raftfs=$B/raftfs
 bpftool=$(sh bpf/find-bpftool.sh)
 mounted=
 guest=
+clock_scene=
 broken=0
 
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
@@ -35,6 +36,7 @@ finish() {
 	[ -z "$mounted" ] || fusermount3 -u "$DIR/mnt" 2>/dev/null ||
 		umount -l "$DIR/mnt" 2>/dev/null
 	[ -z "$guest" ] || { kill "$guest" && wait "$guest"; }
+	[ -z "$clock_scene" ] || { kill "$clock_scene" 2>/dev/null; wait "$clock_scene"; }
 	rm -f "$DIR"/n[1-9]/conf.d/{guest,tour-grpc}.conf
 	say "stopping the cluster"
 	"$raftfs" cluster down --dir "$DIR" || broken=$((broken + 1))
@@ -44,12 +46,13 @@ finish() {
 # Paths and hashes of all regular files below a folder.
 hashes() { (cd "$1" && find . -type f -print0 | sort -z | xargs -0 sha256sum); }
 
-compare() { # what, folder
-	if [ "$(hashes "$TREE")" = "$(hashes "$2")" ]; then
+compare() { # what, folder, its original if that is not $TREE
+	local original=${3:-$TREE}
+	if [ "$(hashes "$original")" = "$(hashes "$2")" ]; then
 		held "$1: every file byte for byte the same" 0
 	else
 		held "$1" 1
-		diff -rq "$TREE" "$2" | head -n 5
+		diff -rq "$original" "$2" | head -n 5
 	fi
 }
 
@@ -198,6 +201,40 @@ show_grpc() {
 	held "GetTime" $?
 }
 
+# That scene mostly waits, so it runs beside the others, on a cluster of its own.
+begin_clock_scene() {
+	[ ! -d "$DIR/c" ] || "$raftfs" cluster down --dir "$DIR/c" >/dev/null 2>&1
+	rm -rf "$DIR/c"
+	B=$B bash contrib/tour_clock.sh "$DIR/c" $((PORT + 100)) >"$DIR/clock.out" 2>&1 &
+	clock_scene=$!
+}
+
+show_clock_scene() {
+	local status
+	say "a node with a wrong clock is outvoted, is cut off, and returns"
+	wait "$clock_scene"
+	status=$?
+	clock_scene=
+	cat "$DIR/clock.out"
+	held "the scene of the wrong clock" "$status"
+}
+
+show_undelete() {
+	say "a deleted folder comes back"
+	if ! "$raftfs" -d "$DIR" snapshot window | grep -q '^window of'; then
+		echo "no undo: this cluster keeps no history; try \"$raftfs -d $DIR snapshot window default\""
+		return
+	fi
+	echo "\$ $raftfs -d $DIR rm -r /tour-docs"
+	"$raftfs" -d "$DIR" rm -r /tour-docs && ! "$raftfs" -s "$s2" stat /tour-docs >/dev/null 2>&1
+	held "the folder is gone" $?
+	echo "\$ $raftfs -d $DIR undelete /tour-docs"
+	rm -rf "$DIR/readback"
+	"$raftfs" -d "$DIR" undelete /tour-docs && "$raftfs" -s "$s3" get -r /tour-docs "$DIR/readback"
+	held "undelete, without a snapshot or a backup" $?
+	compare "the folder" "$DIR/readback" docs
+}
+
 mkdir -p "$DIR"
 trap finish INT TERM
 
@@ -214,6 +251,7 @@ s1=${nodes[0]}/run/files.sock
 s2=${nodes[1]:-${nodes[0]}}/run/files.sock
 s3=${nodes[-1]}/run/files.sock
 
+begin_clock_scene
 no_probes=$(why_no_probes)
 no_cost=
 if [ -z "$no_probes" ] && ! probes on >"$DIR/probes.out" 2>&1; then
@@ -230,6 +268,10 @@ if "$raftfs" -s "$s1" stat /tree >/dev/null 2>&1; then
 	"$raftfs" -s "$s1" rm -r /tree
 	held "removed it, to copy it in again" $?
 fi
+
+# For show_undelete. The history keeps only what has existed for a moment.
+"$raftfs" -s "$s1" rm -r /tour-docs >/dev/null 2>&1
+"$raftfs" -s "$s1" put -r docs /tour-docs >"$DIR/put.out" 2>&1 || cat "$DIR/put.out"
 
 say "copying $TREE into the cluster through one node"
 "$raftfs" -s "$s1" put -r "$TREE" /tree
@@ -296,9 +338,11 @@ held "healthy again" $?
 say "raftfs clock"
 "$raftfs" -d "$DIR" clock
 held "clock table" $?
+show_undelete
 show_grpc
 show_guest
 show_probes
+show_clock_scene
 
 if [ -n "${ONCE:-}" ]; then
 	finish

@@ -29,7 +29,8 @@ deps-run:
 # Sub-makes, because a package installed by deps may change what the Makefile
 # finds.
 run: deps-run
-	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/programs/writer
+	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/programs/writer \
+		$B/skew.so $B/unplug.so
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
 # tests/runner/catalog.py has the jobs, and ONLY chooses among them by name.

@@ -3,12 +3,14 @@
 # first node, and hints name a program that the user can call.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
-PORT=$((23500 + $$ % 280 * 3))
+PORT=$((23500 + $$ % 240 * 3)) # the tour also uses PORT + 100
 
 # shellcheck disable=SC2016 # a variable of make
 printf 'show:\n\t@echo $(RUN_DEPS)\n' | env -u MAKEFLAGS make -s -f tests/deps.mk -f - show |
 	grep -w clang | grep -w libbpf-dev | grep -qw bpftool
 ok "make run installs what the probes need" $?
+
+before_end() { [ ! -d "$W/run/c" ] || raftfs cluster down --dir "$W/run/c" >/dev/null 2>&1; }
 
 mkdir "$W/tree"
 echo '#define A 1' >"$W/tree/a.h"
@@ -22,6 +24,12 @@ grep -q '^ok: a program on the guest reads an interval' "$W/err" && grep -q '^la
 ok "it shows a host that is not a member reading the bounded clock" $?
 grep -q '^ok: GetTime' "$W/err" && grep -q '^server_time: [1-9]' "$W/err"
 ok "it calls GetTime" $?
+grep -q '^brought back: files [1-9]' "$W/err" && grep -q '^ok: the folder: every file' "$W/err"
+ok "it brings a deleted folder back" $?
+grep -q "n3: the host's clock is .* ahead of cluster time (8 h)" "$W/err" &&
+	[ "$(grep -c '^n3  *HOLDOVER' "$W/err")" = 3 ] && grep -q '^ok: n3 returns' "$W/err" &&
+	[ ! -e "$W/run/c" ]
+ok "it shows a node with a wrong clock, and removes that cluster" $?
 if [ "$(id -u)" = 0 ] && [ -w /sys/fs/cgroup ] && [ -e /sys/kernel/btf/vmlinux ] &&
 	! grep -q '^no probes: .*\(not permitted\|denied\|cannot be mounted\)' "$W/err"; then
 	grep -q '^  timesyncd to n2: count' "$W/err" && grep -q '^  raftd to n2: count' "$W/err" &&
