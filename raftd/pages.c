@@ -14,6 +14,7 @@ struct pages {
 	const struct clockpage *clock;
 	uint32_t disruptions; /* last read: stays when the page goes */
 	int64_t slept_ns;     /* as it was first read since the last suspend */
+	int64_t paused_ns;    /* as it was last read */
 	uint64_t vm_marker;   /* as it was last read */
 	int64_t last_raw_ns;
 	struct conspage *consensus;
@@ -28,7 +29,8 @@ struct pages *pages_new(uint32_t node, uint64_t incarnation)
 		return NULL;
 	pages->written.node = node;
 	pages->written.incarnation = incarnation;
-	pages->slept_ns = clock_slept_ns();
+	pages->slept_ns = clock_suspended_ns();
+	pages->paused_ns = clock_paused_ns();
 	pages->vm_marker = vmclock_marker();
 	return pages;
 }
@@ -101,11 +103,15 @@ void pages_now(struct pages *pages, struct raft_now *now)
 		now->raw_ns = pages->last_raw_ns;
 	pages->last_raw_ns = now->raw_ns;
 	/* After the raw clock, see clock_slept_ns(). */
-	if (clock_slept_since(pages->slept_ns))
-		pages->slept_ns = clock_slept_ns();
-	/* A migration is a suspend of unknown length. Any change tells the core.
-	 */
-	if (vmclock_moved_since(pages->vm_marker)) {
+	if (clock_suspended_since(pages->slept_ns))
+		pages->slept_ns = clock_suspended_ns();
+	const int64_t paused_ns = clock_paused_ns();
+
+	/* A migration is a suspend of unknown length. So is a pause, because a
+	 * false alarm must not move cluster time. Any change tells the core. */
+	if (paused_ns != pages->paused_ns ||
+	    vmclock_moved_since(pages->vm_marker)) {
+		pages->paused_ns = paused_ns;
 		pages->vm_marker = vmclock_marker();
 		pages->slept_ns++;
 	}
@@ -115,7 +121,8 @@ void pages_now(struct pages *pages, struct raft_now *now)
 	now->disruptions = pages->disruptions;
 	if (!have || is_from_before_suspend(&sample, pages->slept_ns))
 		return;
-	if (vmclock_moved_since(sample.vm_marker))
+	if (clock_paused_since(&sample.pause, now->raw_ns) ||
+	    vmclock_moved_since(sample.vm_marker))
 		return;
 	const struct interval utc = clock_sample_utc_at(&sample, now->raw_ns);
 

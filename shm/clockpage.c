@@ -63,6 +63,9 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->disruptions = SEQLOCK_GET(page->disruptions);
 	s->wall_offset_ns = SEQLOCK_GET(page->wall_offset_ns);
 	s->slept_ns = SEQLOCK_GET(page->slept_ns);
+	s->pause.cycles = SEQLOCK_GET(page->pause_cycles);
+	s->pause.raw_ns = SEQLOCK_GET(page->pause_raw_ns);
+	s->pause.khz = SEQLOCK_GET(page->pause_khz);
 	s->vm_marker = SEQLOCK_GET(page->vm_marker);
 	s->part_delay_ns = SEQLOCK_GET(page->part_delay_ns);
 	s->part_dispersion_ns = SEQLOCK_GET(page->part_dispersion_ns);
@@ -168,6 +171,9 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->disruptions, s->disruptions);
 	SEQLOCK_PUT(page->wall_offset_ns, s->wall_offset_ns);
 	SEQLOCK_PUT(page->slept_ns, s->slept_ns);
+	SEQLOCK_PUT(page->pause_cycles, s->pause.cycles);
+	SEQLOCK_PUT(page->pause_raw_ns, s->pause.raw_ns);
+	SEQLOCK_PUT(page->pause_khz, s->pause.khz);
 	SEQLOCK_PUT(page->vm_marker, s->vm_marker);
 	SEQLOCK_PUT(page->part_delay_ns, s->part_delay_ns);
 	SEQLOCK_PUT(page->part_dispersion_ns, s->part_dispersion_ns);
@@ -246,6 +252,7 @@ struct clock_sample clock_sample_second(const struct clock_sample *s)
 		.growth_ppb = s->second.growth_ppb,
 		.void_after_ns = s->second.void_after_ns,
 		.slept_ns = s->slept_ns,
+		.pause = s->pause,
 		.vm_marker = s->vm_marker,
 	};
 }

@@ -17,9 +17,9 @@
  *
  * The error bound does not hold from void_after_ns on, or while the quality is
  * UNSYNCED or DISRUPTED. It does not hold if the machine was suspended since
- * slept_ns, because the raw clock stood still meanwhile. Nor does it hold after
- * the virtual machine has migrated, when VMClock's marker differs from
- * vm_marker.
+ * slept_ns, or paused since the mark `pause`, because the raw clock stood still
+ * meanwhile. Nor does it hold after the virtual machine has migrated, when
+ * VMClock's marker differs from vm_marker.
  */
 #ifndef RAFTFS_SHM_CLOCKPAGE_H
 #define RAFTFS_SHM_CLOCKPAGE_H
@@ -30,6 +30,7 @@
 
 #include "common/err.h"
 #include "common/interval.h"
+#include "common/pause.h"
 #include "shm/page.h"
 
 #define CLOCKPAGE_MAGIC     0x52465343u /* "RFSC" */
@@ -162,10 +163,13 @@ struct clock_sample {
 	int64_t void_after_ns;
 	/* wall clock minus raw clock at asof_ns; for display only */
 	int64_t wall_offset_ns;
-	/* The time that the machine had spent suspended (clock_slept_ns()) when
-	 * the sample was made; 0 if unknown. A later suspend makes the error
-	 * bound invalid. */
+	/* The time that the machine had spent suspended (clock_suspended_ns())
+	 * when the sample was made; 0 if unknown. A later suspend makes the
+	 * error bound invalid. */
 	int64_t slept_ns;
+	/* A pause of the virtual machine after this mark makes it invalid too.
+	 * `disruptions` counts all pauses before the mark. */
+	struct pause_mark pause;
 	/* The value of vmclock_marker() for which the sample is valid. The
 	 * marker changes when the virtual machine migrates. */
 	uint64_t vm_marker;
@@ -267,6 +271,10 @@ struct clockpage {
 	_Atomic int64_t date_set_raw_ns;
 	_Atomic uint32_t date_worth;
 	_Atomic uint32_t has_rival;
+	/* offset 416: struct pause_mark */
+	_Atomic uint64_t pause_cycles;
+	_Atomic int64_t pause_raw_ns;
+	_Atomic uint32_t pause_khz;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 448, "seven cache lines");
@@ -281,6 +289,7 @@ _Static_assert(offsetof(struct clockpage, tsc_error_ns) == 256, "layout v2");
 _Static_assert(offsetof(struct clockpage, slept_ns) == 272, "layout v2");
 _Static_assert(offsetof(struct clockpage, utc_offset_ns) == 296, "layout v2");
 _Static_assert(offsetof(struct clockpage, second_epoch) == 336, "layout v2");
+_Static_assert(offsetof(struct clockpage, pause_cycles) == 416, "layout v2");
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "readers must not take a lock");
 
 /* Copy one consistent sample out of a mapped page.

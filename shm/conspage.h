@@ -12,6 +12,7 @@
  *	&& raw now < lease_until_raw_ns
  *	&& clock page's disruptions == lease_disruptions
  *	&& the machine was not suspended since lease_slept_ns (checked last)
+ *	&& it was not paused since the clock page's mark (checked last too)
  *	&& (applied >= conspage_read_index()
  *	    || no command in (applied, conspage_read_index()] can change the
  *	       answer)
@@ -65,7 +66,7 @@ struct cons_sample {
 	bool lease_valid;
 	uint32_t lease_disruptions;
 	int64_t lease_until_raw_ns;
-	/* clock_slept_ns() when the lease was computed */
+	/* clock_suspended_ns() when the lease was computed */
 	int64_t lease_slept_ns;
 	uint64_t commit_index;
 	/* On a leader, the end of its log. On other nodes, the last entry that

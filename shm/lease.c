@@ -29,10 +29,13 @@ bool lease_check(const struct conspage *cons_page,
 	/* In this order: a suspend after the look at the raw clock is seen, one
 	 * after that is a pause after the check. */
 	int64_t now_ns = clock_raw_ns();
-	bool slept = clock_slept_since(cons.lease_slept_ns);
+	bool slept = clock_suspended_since(cons.lease_slept_ns);
 
-	/* Once timesyncd has seen a migration, its count of disruptions ends the
-	 * lease. A process that lacks timesyncd's device has no lease at all. */
+	/* Once timesyncd has seen a pause or a migration, its count of
+	 * disruptions ends the lease. */
+	if (clock_paused_since(&clock.pause, now_ns))
+		return false;
+	/* A process that lacks timesyncd's device has no lease at all. */
 	if (clock.vm_marker != 0 && clock.vm_marker != vmclock_marker())
 		return false;
 	if (!lease_holds(&cons, &clock, now_ns, slept))

@@ -41,6 +41,9 @@ _Static_assert((int)RFSCLOCK_DISRUPTED == (int)CLOCK_DISRUPTED, "same values");
  * processes before it stops the clocks and starts them after, and what it does
  * in between, on the clock that still runs, takes longer. */
 #define AWAKE_NS (100 * NS_PER_US)
+/* A pause takes no raw time at all, so the counter must be as close. Even the
+ * slowest one needs no more than the shortest pause for these cycles. */
+#define AWAKE_CYCLES (PAUSE_GAP_MIN_NS / NS_PER_MS * PAUSE_KHZ_MIN)
 
 /* Pages that were superseded: another thread may still be reading them. */
 struct old_page {
@@ -59,7 +62,10 @@ struct rfsclock {
 	_Atomic uint64_t raw_seq;  /* it has a bound, on our raw clock */
 
 	_Atomic int64_t kept_asof_ns; /* of `kept` */
-	_Atomic int64_t awake_raw_ns; /* last look that found no suspend */
+	/* The last look that found no suspend and no pause. */
+	_Atomic int64_t awake_raw_ns;
+	_Atomic uint64_t awake_cycles;
+	bool sees_pauses;
 	atomic_bool use_tsc;
 	atomic_bool alien;    /* raw is not the page's, says the TSC */
 	pthread_mutex_t lock; /* of all below */
@@ -205,6 +211,7 @@ int rfsclock_open(const char *path, struct rfsclock **clock)
 	atomic_init(&made->raw_seq, NO_SEQ);
 	atomic_init(&made->kept_asof_ns, INT64_MIN);
 	atomic_init(&made->awake_raw_ns, INT64_MIN / 2);
+	made->sees_pauses = clock_sees_pauses();
 	atomic_init(&made->use_tsc, tsc_is_invariant());
 	pthread_mutex_init(&made->lock, NULL);
 	*clock = made;
@@ -396,7 +403,8 @@ static void fill_interval(struct rfsclock *clock, struct rfsclock_interval *now,
 			  const struct clock_sample *sample, int64_t raw_ns)
 {
 	struct interval at = clock_sample_at(sample, raw_ns);
-	bool slept = clock_slept_since(sample->slept_ns) ||
+	bool slept = clock_suspended_since(sample->slept_ns) ||
+		     clock_paused_since(&sample->pause, raw_ns) ||
 		     vmclock_moved_since(sample->vm_marker);
 	bool usable = !interval_is_empty(at) && !atomic_load(&clock->alien) &&
 		      !slept;
@@ -406,7 +414,7 @@ static void fill_interval(struct rfsclock *clock, struct rfsclock_interval *now,
 	now->epoch = sample->epoch;
 	now->disruptions = sample->disruptions;
 	/* A sample past its void_after still says SYNCED, and so does one from
-	 * before a suspend that timesyncd has not noticed yet. */
+	 * before a suspend or pause that timesyncd has not noticed yet. */
 	if (slept)
 		now->quality = RFSCLOCK_DISRUPTED;
 	else if (usable || sample->quality == CLOCK_DISRUPTED)
@@ -437,32 +445,45 @@ static inline bool still(const struct rfsclock *clock,
 
 static __attribute__((noinline)) bool is_awake(struct rfsclock *clock,
 					       const struct clockpage *page,
-					       uint64_t seq, int64_t raw_ns)
+					       uint64_t seq, int64_t raw_ns,
+					       uint64_t cycles)
 {
-	int64_t slept_ns = SEQLOCK_GET(page->slept_ns);
+	const int64_t slept_ns = SEQLOCK_GET(page->slept_ns);
+	const struct pause_mark mark = {
+		.cycles = SEQLOCK_GET(page->pause_cycles),
+		.raw_ns = SEQLOCK_GET(page->pause_raw_ns),
+		.khz = SEQLOCK_GET(page->pause_khz),
+	};
 
-	/* slept_ns must belong to the sample that was read. */
-	if (SEQLOCK_GET(page->seq) != seq || clock_slept_since(slept_ns))
+	/* Both must belong to the sample that was read. */
+	if (SEQLOCK_GET(page->seq) != seq || clock_suspended_since(slept_ns) ||
+	    clock_paused_since(&mark, raw_ns))
 		return false;
 	/* The portable reading has no other place for rare work. */
 	if (is_abandoned(page, raw_ns) && current_page(clock) != page)
 		return false;
 	atomic_store_explicit(&clock->awake_raw_ns, raw_ns,
 			      memory_order_relaxed);
+	atomic_store_explicit(&clock->awake_cycles, cycles,
+			      memory_order_relaxed);
 	return true;
 }
 
-/* Raw stood still during a suspend: an age on it would be too short. (The TSC
- * either went on, and is right, or started again, and is beyond the line.) */
+/* Raw stood still during a suspend or a pause: an age on it would be too short.
+ * (The TSC either went on, and is right, or started again, and is beyond the
+ * line.) */
 static inline bool was_awake(struct rfsclock *clock,
 			     const struct clockpage *page, uint64_t seq,
 			     const struct timespec *raw)
 {
 	int64_t raw_ns = raw->tv_sec * NS_PER_SEC + raw->tv_nsec;
 	int64_t looked_ns = SEQLOCK_GET(clock->awake_raw_ns);
+	uint64_t cycles = clock->sees_pauses ? tsc_read_unordered() : 0;
 
-	return LIKELY((uint64_t)(raw_ns - looked_ns) < AWAKE_NS) ||
-	       is_awake(clock, page, seq, raw_ns);
+	return LIKELY((uint64_t)(raw_ns - looked_ns) < AWAKE_NS &&
+		      cycles - SEQLOCK_GET(clock->awake_cycles) <
+			      AWAKE_CYCLES) ||
+	       is_awake(clock, page, seq, raw_ns, cycles);
 }
 
 static __attribute__((noinline)) int

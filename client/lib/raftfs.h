@@ -314,7 +314,8 @@ RFS_MUST_USE enum rfs_err raftfs_lock(struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err raftfs_unlock(struct raftfs *fs, uint64_t ino);
 
 /* Returns the id of the session, to which pins and locks belong. Returns 0 if
- * there is no session, or if it was not renewed in time and may have ended. */
+ * there is no session, or if it was not renewed in time and may have ended.
+ * After a pause of the virtual machine it asks the cluster, for up to 2 s. */
 uint64_t raftfs_session(struct raftfs *fs);
 
 /* Callbacks for a program, such as a mount, that keeps files open without a

@@ -147,12 +147,25 @@ enum rfs_err session_run_plain(struct raftfs *fs, struct call *call)
 	return node_release_check(&fs->shared->channel, call);
 }
 
+/* Under the channel's lock. Returns the time for the session's lease, after
+ * telling the lease of a pause. */
+static int64_t lease_now_ns(struct raftfs *fs)
+{
+	const int64_t paused_ns = clock_paused_ns();
+	const int64_t boot_ns = clock_boot_ns();
+
+	session_lease_note_pauses(lease_of(fs), paused_ns, boot_ns);
+	return boot_ns;
+}
+
 /* A call that renews this session, or opens one. */
-static void lease_call_init(struct call *call, uint64_t session,
-			    int64_t deadline_ns)
+static void lease_call_init(struct raftfs *fs, struct call *call,
+			    uint64_t session, int64_t deadline_ns)
 {
 	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
-	session_lease_ask(call, session, clock_boot_ns());
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	session_lease_ask(call, session, lease_now_ns(fs));
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	call->deadline_ns = deadline_ns;
 }
 
@@ -179,7 +192,7 @@ static enum rfs_err renew(struct raftfs *fs, uint64_t session,
 
 	if (session == 0 || session_in_use(fs) != session)
 		return RFS_ERR_NO_SESSION;
-	lease_call_init(&call, session,
+	lease_call_init(fs, &call, session,
 			units_add_sat(clock_raw_ns(), within_ns));
 	call.is_patient = is_patient;
 	enum rfs_err err = session_run_plain(fs, &call);
@@ -266,19 +279,41 @@ void session_renew_eagerly(struct raftfs *fs)
 	pthread_mutex_unlock(&fs->shared->channel.lock);
 }
 
-uint64_t raftfs_session(struct raftfs *fs)
+uint64_t session_valid(struct raftfs *fs)
 {
 	pthread_mutex_lock(&fs->shared->channel.lock);
 	const uint64_t session =
-		session_lease_valid(lease_of(fs), clock_boot_ns());
+		session_lease_valid(lease_of(fs), lease_now_ns(fs));
 
 	pthread_mutex_unlock(&fs->shared->channel.lock);
 	return session;
 }
 
+uint64_t session_doubted(struct raftfs *fs)
+{
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	(void)lease_now_ns(fs);
+	const uint64_t session = session_lease_doubted(lease_of(fs));
+
+	pthread_mutex_unlock(&fs->shared->channel.lock);
+	return session;
+}
+
+/* A program takes 0 for the loss of its locks, so a doubt is settled first. */
+uint64_t raftfs_session(struct raftfs *fs)
+{
+	const uint64_t session = session_valid(fs);
+
+	if (session != 0)
+		return session;
+	(void)renew(fs, session_doubted(fs), SESSION_LEASE_RENEW_LIMIT_NS,
+		    false);
+	return session_valid(fs);
+}
+
 enum rfs_err session_confirm(struct raftfs *fs, uint64_t session)
 {
-	return session != 0 && raftfs_session(fs) == session
+	return session != 0 && session_valid(fs) == session
 		       ? RFS_ERR_OK
 		       : session_renew(fs, session);
 }
@@ -313,7 +348,7 @@ static void keep_session(struct raftfs *fs)
 	struct raftfs brief = session_within(fs, SESSION_LEASE_RENEW_LIMIT_NS);
 
 	pthread_mutex_lock(&fs->shared->channel.lock);
-	const uint64_t due = session_lease_due(lease_of(fs), clock_boot_ns());
+	const uint64_t due = session_lease_due(lease_of(fs), lease_now_ns(fs));
 
 	pthread_mutex_unlock(&fs->shared->channel.lock);
 	if (due == 0)
@@ -351,7 +386,7 @@ static void *keeper(void *arg)
 	for (;;) {
 		pthread_mutex_lock(&fs->shared->channel.lock);
 		const int64_t tick_ns =
-			session_lease_tick_ns(lease_of(fs), clock_boot_ns());
+			session_lease_tick_ns(lease_of(fs), lease_now_ns(fs));
 
 		pthread_mutex_unlock(&fs->shared->channel.lock);
 		if (poll(&stop, 1, (int)(tick_ns / NS_PER_MS)) > 0)
@@ -380,10 +415,10 @@ static void start_keeper(struct raftfs *fs)
 				       &fs->shared->own) == 0;
 }
 
-static void open_call_init(const struct raftfs *fs, struct call *call,
+static void open_call_init(struct raftfs *fs, struct call *call,
 			   int64_t deadline_ns)
 {
-	lease_call_init(call, 0, deadline_ns);
+	lease_call_init(fs, call, 0, deadline_ns);
 	call->request.flags = fs->shared->flags;
 	request_set_session_ms(
 		&call->request,
@@ -535,7 +570,8 @@ static enum rfs_err renew_opened(struct raftfs *fs)
 
 	if (clock_boot_ns() - opened->asked_boot_ns < session_life_ns(fs) / 3)
 		return RFS_ERR_OK;
-	lease_call_init(&call, opened->reply->session, session_deadline_ns(fs));
+	lease_call_init(fs, &call, opened->reply->session,
+			session_deadline_ns(fs));
 	const enum rfs_err err = session_run_plain(fs, &call);
 
 	if (err == RFS_ERR_OK)
@@ -596,7 +632,7 @@ enum rfs_err session_last_index(struct raftfs *fs, uint64_t *index)
 	*index = MAX(session, fs->shared->channel.inflight.changed_index);
 	if (session == 0)
 		return RFS_ERR_OK;
-	lease_call_init(&call, session, session_deadline_ns(fs));
+	lease_call_init(fs, &call, session, session_deadline_ns(fs));
 	const enum rfs_err err = session_run_plain(fs, &call);
 
 	if (call.reply != NULL)
@@ -819,7 +855,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 static void confirm_read(struct raftfs *fs, struct call *call)
 {
 	if (call->mutation || call->is_for_status || call->reply == NULL ||
-	    !owner_has_token(&fs->shared->owner) || raftfs_session(fs) != 0)
+	    !owner_has_token(&fs->shared->owner) || session_valid(fs) != 0)
 		return;
 	enum rfs_err err =
 		renew(fs, session_in_use(fs),

@@ -343,9 +343,17 @@ uint64_t session_file_fence(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 					     uint64_t session);
 
+/* Like raftfs_session(), but never blocks: it returns 0 for a session that is
+ * in doubt after a pause of the machine. */
+uint64_t session_valid(struct raftfs *fs);
+
+/* Returns the session in use if it was not renewed since a pause of the
+ * machine, and 0 otherwise. Never blocks. */
+uint64_t session_doubted(struct raftfs *fs);
+
 /* Checks that `session` is still in use. It asks the cluster only if the
- * session was not renewed in time. Returns NO_SESSION if the session has ended.
- * After other errors its state is unknown. */
+ * session was not renewed in time, or not since a pause. Returns NO_SESSION if
+ * the session has ended. After other errors its state is unknown. */
 RFS_MUST_USE enum rfs_err session_confirm(struct raftfs *fs, uint64_t session);
 
 /* Checks that the locks that a mount took in `session` are still valid. If that

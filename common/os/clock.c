@@ -52,31 +52,38 @@ int64_t clock_slewed_boot_ns(void)
 	return boot_ns + vmclock_leap_ns();
 }
 
-/* The time slept is within [*least_ns, *most_ns]: boot time was read between
- * two readings of the monotonic clock. False: there is no such clock. */
-static bool read_slept(int64_t *least_ns, int64_t *most_ns)
+/* Sets *most_ns to an upper limit of the time in suspend. False: there is no
+ * boot time. */
+static bool read_most(int64_t *boot_ns, int64_t *most_ns)
 {
-	struct timespec before, boot, after;
+	struct timespec before, boot;
 
 	if (clock_gettime(CLOCK_MONOTONIC, &before) != 0 ||
-	    clock_gettime(CLOCK_BOOTTIME, &boot) != 0 ||
-	    clock_gettime(CLOCK_MONOTONIC, &after) != 0)
+	    clock_gettime(CLOCK_BOOTTIME, &boot) != 0)
 		return false;
-	*least_ns = in_ns(&boot) - in_ns(&after);
-	*most_ns = in_ns(&boot) - in_ns(&before);
+	*boot_ns = in_ns(&boot);
+	*most_ns = *boot_ns - in_ns(&before);
 	return true;
 }
 
-int64_t clock_slept_ns(void)
+/* The lower limit, from the same reading of boot time. */
+static int64_t read_least_ns(int64_t boot_ns)
+{
+	return boot_ns - clock_monotonic_ns();
+}
+
+int64_t clock_suspended_ns(void)
 {
 	int64_t best_ns = 0;
 	int64_t width_ns = INT64_MAX;
 
 	for (int i = 0; i < PAIRS_MAX && width_ns > PAIR_NS; i++) {
-		int64_t least_ns, most_ns;
+		int64_t boot_ns, most_ns;
 
-		if (!read_slept(&least_ns, &most_ns))
+		if (!read_most(&boot_ns, &most_ns))
 			return 0;
+		const int64_t least_ns = read_least_ns(boot_ns);
+
 		if (most_ns - least_ns < width_ns) {
 			width_ns = most_ns - least_ns;
 			best_ns = least_ns;
@@ -86,19 +93,34 @@ int64_t clock_slept_ns(void)
 }
 
 /* An interrupted reading proves neither answer, and is repeated. */
-bool clock_slept_since(int64_t slept_ns)
+static bool is_suspended_beyond(int64_t known_ns)
 {
 	for (int i = 0; i < PAIRS_MAX; i++) {
-		int64_t least_ns, most_ns;
+		int64_t boot_ns, most_ns;
 
-		if (slept_ns == 0 || !read_slept(&least_ns, &most_ns))
+		if (!read_most(&boot_ns, &most_ns) ||
+		    most_ns - known_ns <= CLOCK_SLEEP_UNSEEN_NS)
 			return false;
-		if (most_ns - slept_ns <= CLOCK_SLEEP_UNSEEN_NS)
-			return false;
-		if (least_ns - slept_ns > CLOCK_SLEEP_UNSEEN_NS)
+		if (read_least_ns(boot_ns) - known_ns > CLOCK_SLEEP_UNSEEN_NS)
 			break;
 	}
 	return true;
+}
+
+bool clock_suspended_since(int64_t suspended_ns)
+{
+	return suspended_ns != 0 && is_suspended_beyond(suspended_ns);
+}
+
+int64_t clock_slept_ns(void)
+{
+	return clock_suspended_ns() + clock_paused_ns();
+}
+
+bool clock_slept_since(int64_t slept_ns)
+{
+	return slept_ns != 0 &&
+	       is_suspended_beyond(slept_ns - clock_paused_ns());
 }
 
 int64_t clock_slept_steady_ns(void)

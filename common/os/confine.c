@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/refusals.h"
 #include "common/os/syscalls.h"
@@ -424,6 +425,7 @@ void confine_calls(const char *const *calls)
 	int result = -ENOMEM;
 
 	configure_openssl();
+	(void)clock_sees_pauses(); /* its first call needs prctl(2) */
 	if (INSTRUMENTED) {
 		log_notice("system calls are not confined: an instrumented "
 			   "build");

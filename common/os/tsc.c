@@ -9,6 +9,8 @@
 #if defined(__x86_64__)
 #include <cpuid.h>
 
+#define LEAF_BASIC    1u
+#define IS_GUEST      (1u << 31) /* ecx of LEAF_BASIC */
 #define LEAF_FEATURES 0x80000001u
 #define LEAF_POWER    0x80000007u
 #define HAS_RDTSCP    (1u << 27) /* edx of LEAF_FEATURES */
@@ -30,7 +32,20 @@ bool tsc_is_invariant(void)
 	       __get_cpuid(LEAF_POWER, &a, &b, &c, &power) &&
 	       (power & IS_INVARIANT) && may_read();
 }
+
+bool tsc_shows_pauses(void)
+{
+	unsigned int a, b, basic, d;
+
+	return __get_cpuid(LEAF_BASIC, &a, &b, &basic, &d) &&
+	       (basic & IS_GUEST) && may_read();
+}
 #else
+bool tsc_shows_pauses(void)
+{
+	return false;
+}
+
 bool tsc_is_invariant(void)
 {
 	return false;

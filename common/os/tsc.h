@@ -25,7 +25,22 @@ static inline __attribute__((always_inline)) uint64_t tsc_read(void)
 			 : "memory");
 	return (uint64_t)high << 32 | low;
 }
+
+/* Cheaper, and present on every model, but it may overtake earlier
+ * instructions. It cannot overtake an interrupt or a stop of the guest. */
+static inline __attribute__((always_inline)) uint64_t tsc_read_unordered(void)
+{
+	uint32_t low, high;
+
+	__asm__ volatile("rdtsc" : "=a"(low), "=d"(high) : : "memory");
+	return (uint64_t)high << 32 | low;
+}
 #else
+static inline uint64_t tsc_read_unordered(void)
+{
+	return 0; /* never called: tsc_shows_pauses() is false */
+}
+
 static inline uint64_t tsc_read(void)
 {
 	return 0; /* never called: tsc_is_invariant() is false */
@@ -35,6 +50,12 @@ static inline uint64_t tsc_read(void)
 /* Returns true if cpuid reports an invariant TSC, and this process may read it
  * (PR_SET_TSC). */
 bool tsc_is_invariant(void);
+
+/* Returns true in a virtual machine whose counter this process may read. The
+ * counter need not be invariant: hypervisors usually hide that flag. It is
+ * false on arm64, where the kernel's clock is that processor's counter itself,
+ * so that the two never differ. */
+bool tsc_shows_pauses(void);
 
 /* Opens the file that names the kernel's present clock source. The caller
  * closes the descriptor. Returns -1 if there is no such file. */

@@ -70,7 +70,8 @@ void stamps_read(struct stamps *now)
 				      best.raw_after_ns - best.raw_ns)
 			best = try;
 	}
-	best.slept_ns = clock_slept_ns();
+	best.paused_ns = clock_paused_ns();
+	best.slept_ns = clock_suspended_ns() + best.paused_ns;
 	best.vm_marker = vmclock_marker();
 	*now = best;
 }

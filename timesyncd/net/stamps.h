@@ -21,7 +21,12 @@ struct stamps {
 	int64_t raw_after_ns; /* raw again, after the others were read */
 	int64_t wall_ns;
 	int64_t boot_ns;
-	int64_t slept_ns; /* the time that the machine has spent suspended */
+	/* The time that the machine has spent suspended or paused
+	 * (clock_slept_ns()). */
+	int64_t slept_ns;
+	/* The part of slept_ns in pauses, which wall_ns and boot_ns have missed
+	 * too. */
+	int64_t paused_ns;
 	/* Changes when the virtual machine is migrated or restored
 	 * (vmclock_marker()). */
 	uint64_t vm_marker;
@@ -55,14 +60,14 @@ enum stamps_finding {
 	/* The wall clock was slewed too fast to convert kernel stamps; the raw
 	 * clock is unaffected. */
 	STAMPS_WALL_SLEWED,
-	/* The raw clock has missed time, as in a suspend of the machine. */
+	/* The raw clock has missed time, as in a suspend or a pause. */
 	STAMPS_RAW_DISRUPTED,
 };
 enum stamps_finding stamps_compare(const struct stamps *last,
 				   const struct stamps *now);
 
-/* True if the wall clock was set, or the machine was suspended, between the
- * readings `last` and `now`. This process's own corrections count too. */
+/* True if the wall clock was set, or the machine was suspended or paused,
+ * between `last` and `now`. This process's own corrections count too. */
 bool stamps_wall_jumped(const struct stamps *last, const struct stamps *now);
 
 /* Returns the raw instant at which the wall clock showed wall_ns, shortly

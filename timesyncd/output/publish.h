@@ -23,6 +23,8 @@ struct publish {
 	 * checked for a disruption. That value changes when the virtual machine
 	 * is migrated or restored. */
 	uint64_t vm_marker;
+	/* The published clocks account for all pauses before this mark. */
+	struct pause_mark pause;
 	/* The learnt rate of UTC against the raw clock. The caller sets this
 	 * field and the next three. */
 	int32_t learnt_ppb;
@@ -59,8 +61,8 @@ uint32_t publish_disruptions(const struct publish *publish,
  * file for other programs gets `shown` first, and `ordering` (core/ordering.h)
  * second. Both places also get `utc`, if that clock really is UTC.
  *
- * slept_ns is the result of clock_slept_ns() when the clocks were last checked
- * for a suspend.
+ * slept_ns is the result of clock_suspended_ns() when the clocks were last
+ * checked for a suspend.
  */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,

@@ -24,6 +24,7 @@
 
 struct order {
 	struct job_limits limits;
+	int64_t paused_ns; /* the sender's clock_paused_ns() */
 	int64_t signal_number;
 };
 
@@ -135,7 +136,33 @@ struct guard {
 	bool signalled;		/* the command, through raftfs */
 	int64_t ending_boot_ns; /* when the job got SIGTERM; or 0 */
 	struct outcome outcome;
+	int64_t paused_ns;	  /* the last clock_paused_ns() */
+	int64_t noticed_raw_ns;	  /* when that was last seen to grow */
+	int64_t limits_paused_ns; /* its value when `limits` were taken */
+	bool has_stopped_job;
 };
+
+static void note_pauses(struct guard *guard)
+{
+	const int64_t paused_ns = clock_paused_ns();
+
+	if (paused_ns != guard->paused_ns)
+		guard->noticed_raw_ns = clock_raw_ns();
+	guard->paused_ns = paused_ns;
+}
+
+/* Limits from before a pause do not settle it. Each process measures pauses by
+ * itself, so their clocks differ by the difference of their sums. */
+static void take_limits(struct guard *guard, const struct order *order)
+{
+	note_pauses(guard);
+	if (order->limits.asof_raw_ns <= guard->noticed_raw_ns)
+		return;
+	guard->limits = order->limits;
+	guard->limits.term_boot_ns += guard->paused_ns - order->paused_ns;
+	guard->limits.kill_boot_ns += guard->paused_ns - order->paused_ns;
+	guard->limits_paused_ns = guard->paused_ns;
+}
 
 static void take_orders(struct guard *guard)
 {
@@ -144,7 +171,7 @@ static void take_orders(struct guard *guard)
 
 	while ((got = recv(guard->fd, &order, sizeof(order), MSG_DONTWAIT)) ==
 	       sizeof(order)) {
-		guard->limits = order.limits;
+		take_limits(guard, &order);
 		if (order.signal_number == 0 || guard->command == 0)
 			continue;
 		kill(guard->command, (int)order.signal_number);
@@ -170,14 +197,27 @@ static bool reap(struct guard *guard)
 	return pid == 0;
 }
 
+/* SIGSTOP is repeated, for children that were born during the last one. */
+static void stop_job(struct guard *guard, bool stops)
+{
+	if (stops || guard->has_stopped_job)
+		signal_descendants(guard->command, stops ? SIGSTOP : SIGCONT);
+	guard->has_stopped_job = stops;
+}
+
 /* False: the guard is done. */
 static bool watch_job(struct guard *guard)
 {
 	const int64_t now_ns = clock_boot_ns();
-	const bool expired = now_ns >= guard->limits.term_boot_ns;
+	const int64_t unsettled_ns =
+		clock_paused_ns() - guard->limits_paused_ns;
+	const bool expired =
+		now_ns - unsettled_ns >= guard->limits.term_boot_ns;
 	const bool any = reap(guard);
 
 	if (guard->ending_boot_ns == 0) {
+		if (!expired)
+			stop_job(guard, now_ns >= guard->limits.term_boot_ns);
 		/* A guard that was stopped cannot tell when the job ended. */
 		if (expired)
 			guard->outcome.state = JOB_EXPIRED;
@@ -187,6 +227,8 @@ static bool watch_job(struct guard *guard)
 			return true;
 		guard->ending_boot_ns = now_ns;
 		signal_descendants(guard->command, SIGTERM);
+		if (now_ns < guard->limits.kill_boot_ns)
+			stop_job(guard, false);
 	}
 	if (any && now_ns >= MIN(guard->limits.kill_boot_ns,
 				 guard->ending_boot_ns + GRACE_NS))
@@ -216,9 +258,12 @@ static void block_signals(sigset_t *before)
 }
 
 static _Noreturn void run_guard(int fd, char **command,
-				struct job_limits limits)
+				const struct order *first)
 {
-	struct guard guard = {.fd = fd, .limits = limits};
+	struct guard guard = {.fd = fd,
+			      .limits = first->limits,
+			      .paused_ns = first->paused_ns,
+			      .limits_paused_ns = first->paused_ns};
 	struct signalfd_siginfo info;
 	sigset_t before, child;
 
@@ -254,6 +299,7 @@ static _Noreturn void run_guard(int fd, char **command,
 
 bool job_start(struct job *job, char **command, struct job_limits limits)
 {
+	const struct order first = {limits, clock_paused_ns(), 0};
 	int ends[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
@@ -261,7 +307,7 @@ bool job_start(struct job *job, char **command, struct job_limits limits)
 	*job = (struct job){.guard = fork(), .fd = ends[0]};
 	if (job->guard == 0) {
 		close(ends[0]);
-		run_guard(ends[1], command, limits);
+		run_guard(ends[1], command, &first);
 	}
 	const int error = errno;
 
@@ -274,7 +320,7 @@ bool job_start(struct job *job, char **command, struct job_limits limits)
 
 void job_tell(struct job *job, struct job_limits limits, int signal_number)
 {
-	const struct order order = {limits, signal_number};
+	const struct order order = {limits, clock_paused_ns(), signal_number};
 
 	(void)send(job->fd, &order, sizeof(order), MSG_NOSIGNAL | MSG_DONTWAIT);
 }

@@ -8,6 +8,9 @@
  * the guard ends the job before that time: by SIGTERM, then by SIGKILL. As a
  * subreaper it finds processes that have left their parent or process group.
  * The job stays in the caller's group, so it keeps the terminal.
+ *
+ * A pause of the virtual machine may use up the time. The guard then stops the
+ * job, until raftfs has heard from the cluster whether the lock is still held.
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_JOB_H
 #define RAFTFS_CLIENT_CLI_FILES_JOB_H
@@ -21,6 +24,9 @@
 struct job_limits {
 	int64_t term_boot_ns;
 	int64_t kill_boot_ns;
+	/* Raw time just before the limits were computed. 0 if they do not hold,
+	 * because the session is in doubt after a pause. */
+	int64_t asof_raw_ns;
 };
 
 struct job {

@@ -121,12 +121,15 @@ static void catch_signals(void)
 /* The job must be gone when the cluster may give the lock to another. */
 static struct job_limits limits_of(struct raftfs *fs, uint64_t session)
 {
+	const int64_t raw_ns = clock_raw_ns();
+	const bool is_doubted = session_doubted(fs) == session;
 	const int64_t end_ns = session_end_boot_ns(fs, session);
 	const int64_t life_ns = session_life_ns(fs);
 
 	return (struct job_limits){
 		.term_boot_ns = end_ns - MIN(life_ns / 16 * 3, TERM_BEFORE_NS),
 		.kill_boot_ns = end_ns - MIN(life_ns / 16, KILL_BEFORE_NS),
+		.asof_raw_ns = is_doubted ? 0 : raw_ns,
 	};
 }
 
@@ -136,7 +139,7 @@ static enum rfs_err renew_if_short(struct raftfs *fs, uint64_t session)
 	const int64_t left_ns =
 		session_end_boot_ns(fs, session) - clock_boot_ns();
 
-	return left_ns > session_life_ns(fs) / 2 ? RFS_ERR_OK
+	return left_ns > session_life_ns(fs) / 2 ? session_confirm(fs, session)
 						 : session_renew(fs, session);
 }
 

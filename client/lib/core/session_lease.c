@@ -117,8 +117,27 @@ int64_t session_lease_end_ns(const struct session_lease *lease,
 			     oscillator_least_ns(lease->life_ns));
 }
 
+void session_lease_note_pauses(struct session_lease *lease, int64_t paused_ns,
+			       int64_t boot_ns)
+{
+	if (paused_ns == lease->paused_ns)
+		return;
+	lease->paused_ns = paused_ns;
+	lease->doubted_boot_ns = boot_ns;
+}
+
+uint64_t session_lease_doubted(const struct session_lease *lease)
+{
+	const bool is_doubted = lease->paused_ns != 0 &&
+				lease->renewed_boot_ns < lease->doubted_boot_ns;
+
+	return is_doubted ? lease->id : 0;
+}
+
 uint64_t session_lease_valid(const struct session_lease *lease, int64_t boot_ns)
 {
+	if (session_lease_doubted(lease) != 0)
+		return 0;
 	return boot_ns < session_lease_end_ns(lease, lease->id) ? lease->id : 0;
 }
 
@@ -143,6 +162,8 @@ static int64_t due_boot_ns(const struct session_lease *lease)
 {
 	const int64_t third_ns = lease->renewed_boot_ns + lease->life_ns / 3;
 
+	if (session_lease_doubted(lease) != 0)
+		return lease->doubted_boot_ns;
 	if (lease->is_eager)
 		return lease->renewed_boot_ns + lease->life_ns / 8;
 	return lease->beat_boot_ns == 0

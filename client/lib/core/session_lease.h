@@ -8,6 +8,9 @@
  * A session stays in use after its lease has run out, because only the cluster
  * knows whether it has ended. Times are of clock_boot_ns(): sessions also
  * expire while a machine is suspended.
+ *
+ * After a pause of the virtual machine the session is in doubt: it stays in
+ * use, but only a renewal that was asked for afterwards makes it valid again.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_SESSION_LEASE_H
 #define RAFTFS_CLIENT_LIB_CORE_SESSION_LEASE_H
@@ -46,6 +49,10 @@ struct session_lease {
 	 * lock that guards this struct. */
 	_Atomic int64_t life_ns;
 	int64_t renewed_boot_ns;
+	/* The sum of the machine's pauses, and when it was last seen to grow.
+	 */
+	int64_t paused_ns;
+	int64_t doubted_boot_ns;
 	/* Clients can time their renewals to coincide, so that they share one
 	 * log entry (session_lease_align()). This is when the next such renewal
 	 * is due; 0 if renewals are not timed in that way. */
@@ -97,6 +104,14 @@ void session_lease_align(struct session_lease *lease, const struct call *call,
  * the session is not in use. */
 int64_t session_lease_end_ns(const struct session_lease *lease,
 			     uint64_t session);
+
+/* Reports the sum of the machine's pauses (clock_paused_ns()) at boot_ns. If it
+ * has grown, the session is in doubt, and its renewal is due. */
+void session_lease_note_pauses(struct session_lease *lease, int64_t paused_ns,
+			       int64_t boot_ns);
+
+/* Returns the session in use if it is in doubt, and 0 otherwise. */
+uint64_t session_lease_doubted(const struct session_lease *lease);
 
 /* Returns the session in use if it cannot have ended yet, and 0 otherwise. */
 uint64_t session_lease_valid(const struct session_lease *lease,

@@ -185,8 +185,13 @@ int64_t nodepages_file_ns(struct nodepages *pages)
 	pthread_mutex_lock(&mine->lock);
 	if (mine->set.clock != NULL &&
 	    clockpage_read(mine->set.clock, &sample) == RFS_ERR_OK &&
-	    !vmclock_moved_since(sample.vm_marker))
-		now = clock_sample_at(&sample, clock_raw_ns());
+	    !vmclock_moved_since(sample.vm_marker)) {
+		const int64_t raw_ns = clock_raw_ns();
+
+		if (!clock_suspended_since(sample.slept_ns) &&
+		    !clock_paused_since(&sample.pause, raw_ns))
+			now = clock_sample_at(&sample, raw_ns);
+	}
 	if (!interval_is_empty(now) && mine->set.coherence != NULL)
 		file_ns = coherence_file_ns(mine->set.coherence, now.high_ns);
 	pthread_mutex_unlock(&mine->lock);

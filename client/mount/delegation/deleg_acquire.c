@@ -243,7 +243,7 @@ take(struct deleg_state *deleg, struct raftfs *fs, struct deleg_core_goal goal)
 	deleg_state_lock(deleg);
 	const struct deleg_core_now now = deleg_state_now(deleg);
 	const uint64_t session =
-		fs->shared->channel.node_stops ? 0 : raftfs_session(fs);
+		fs->shared->channel.node_stops ? 0 : session_valid(fs);
 	const enum deleg_core_acquired acquired =
 		deleg_core_acquire_end(&deleg->core, now, &acquire, session);
 

@@ -76,7 +76,7 @@ static void raise_events(struct mount *mount, struct raftfs_change *change)
 {
 	keep_inside(change);
 	const bool is_own = change->session != 0 &&
-			    change->session == raftfs_session(mount->fs);
+			    change->session == session_in_use(mount->fs);
 
 	if (is_own ? S_ISDIR(change->mode) : may_be_watched(mount, change))
 		event_replay_change(&mount->event_replay, change, is_own);

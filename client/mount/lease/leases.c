@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/eventfd.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -142,6 +143,22 @@ bool leases_drop_if_slept(struct leases *leases)
 	}
 	leases_unlock(leases);
 	return had_lent;
+}
+
+bool leases_are_held(struct leases *leases)
+{
+	leases_lock(leases);
+	const bool may_have = leases->lessee->may_have;
+
+	leases_unlock(leases);
+	return may_have;
+}
+
+void leases_announce(struct leases *leases, int fd)
+{
+	leases_lock(leases);
+	leases->granted_fd = fd;
+	leases_unlock(leases);
 }
 
 void leases_reset(struct leases *leases)
@@ -423,6 +440,8 @@ static bool take_step(struct leases *leases, struct raftfs *fs)
 		carry_out(leases, fs);
 	if (leases->step->kind == LESSEE_ASK)
 		recall_listener_wake(leases->deps.listener, RECALL_LEASE);
+	if (leases->step->kind == LESSEE_ASK && leases->granted_fd >= 0)
+		(void)eventfd_write(leases->granted_fd, 1);
 	pthread_cond_broadcast(&leases->stepped);
 	return true;
 }
@@ -481,7 +500,8 @@ static int64_t heard(void *ctx, const struct recall_notice *notice)
 
 bool leases_init(struct leases *leases, const struct leases_deps *deps)
 {
-	*leases = (struct leases){.deps = *deps, .due_ns = INT64_MAX};
+	*leases = (struct leases){
+		.deps = *deps, .due_ns = INT64_MAX, .granted_fd = -1};
 	leases->lessee = lessee_new(session_is_remote(deps->fs));
 	leases->step = malloc(sizeof(*leases->step));
 	if (leases->lessee == NULL || leases->step == NULL) {

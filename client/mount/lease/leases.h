@@ -63,14 +63,15 @@ struct leases {
 	 * listener to poll again. */
 	bool has_heard;
 	unsigned int pauses;
-	/* The host's total time in suspend (clock_slept_ns()). All attributes
+	/* The host's total time asleep (clock_slept_ns()). All attributes
 	 * that the kernel caches now were given to it after this value was
-	 * read. If the present value is higher, the host was suspended since
-	 * then. */
+	 * read. If the present value is higher, the host was suspended or
+	 * paused since then. */
 	int64_t slept_ns;
 	/* vmclock_marker(), read together with slept_ns. Another value shows
 	 * that the virtual machine has migrated. */
 	uint64_t vm_marker;
+	int granted_fd; /* see leases_announce(); -1 if there is none */
 	bool is_stopping;
 	bool has_warned;
 	uint64_t dropping_ino; /* The inode whose pages `thread` is dropping. */
@@ -96,9 +97,17 @@ void leases_fini(struct leases *leases);
 void leases_pause(struct leases *leases);
 void leases_resume(struct leases *leases);
 
-/* Makes the kernel drop all cached attributes if the host was suspended since
- * the last call. Returns true if the kernel may have had any. */
+/* Makes the kernel drop all cached attributes if the host was suspended or
+ * paused since the last call. Returns true if the kernel may have had any. */
 bool leases_drop_if_slept(struct leases *leases);
+
+/* Returns true if the mount may have a lease. Only then can the kernel have
+ * cached attributes. */
+bool leases_are_held(struct leases *leases);
+
+/* Makes the mount write to this eventfd whenever it has asked for a lease. The
+ * descriptor is borrowed until a call with -1. */
+void leases_announce(struct leases *leases, int fd);
 
 /* Ends the lease and takes a new one. Call it when changes that programs have
  * seen are lost. */

@@ -13,8 +13,9 @@
 #include "common/os/process.h"
 #include "common/os/vmclock.h"
 
-/* Most VMClock devices cannot wake a thread. */
-#define VMCLOCK_LOOK_MS 20
+/* Nothing wakes a thread after a pause of the virtual machine, and most VMClock
+ * devices cannot either. */
+#define LOOK_MS 20
 /* The device may appear after the start. */
 #define VMCLOCK_RETRY_MS 10000
 
@@ -60,8 +61,10 @@ static int end_pause_if_due(struct suspend *suspend)
 		pause_until(suspend, 0);
 	}
 	pthread_mutex_unlock(&suspend->lock);
-	const int most_ms =
-		vmclock_is_watched() ? VMCLOCK_LOOK_MS : VMCLOCK_RETRY_MS;
+	const bool must_look =
+		vmclock_is_watched() ||
+		(clock_sees_pauses() && leases_are_held(suspend->leases));
+	const int most_ms = must_look ? LOOK_MS : VMCLOCK_RETRY_MS;
 
 	return left_ms < 0 || left_ms > most_ms ? most_ms : (int)left_ms;
 }
@@ -87,16 +90,18 @@ static void *run(void *arg)
 	eventfd_t wakes;
 
 	process_wake_soon();
+	leases_announce(suspend->leases, suspend->wake_fd);
 	while (!suspend->is_stopping) {
 		(void)poll(events, 2, end_pause_if_due(suspend));
 		(void)eventfd_read(suspend->wake_fd, &wakes);
 		(void)await_next_resume(suspend->resume_fd);
 		vmclock_retry();
 		if (leases_drop_if_slept(suspend->leases))
-			log_notice("the host was suspended or migrated while "
-				   "attributes were lent; the kernel has "
+			log_notice("the host was suspended, paused or migrated "
+				   "while attributes were lent; the kernel has "
 				   "dropped them");
 	}
+	leases_announce(suspend->leases, -1);
 	return NULL;
 }
 

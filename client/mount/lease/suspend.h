@@ -5,7 +5,8 @@
  * Before a suspend, a script that systemd runs (the sleep hook) tells the mount
  * to pause the kernel's caching. A thread ends that pause if the hook fails to
  * end it. The thread also makes the kernel drop all attributes after each
- * suspend, and after a migration that VMClock reports.
+ * suspend, after a pause of the virtual machine, and after a migration that
+ * VMClock reports.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LEASE_SUSPEND_H
 #define RAFTFS_CLIENT_MOUNT_LEASE_SUSPEND_H

@@ -798,7 +798,7 @@ static bool submit(struct request *request)
 	bool ended = false;
 	const bool is_quick = !entry->taken && !entry->kicked &&
 			      lockfile_is_quick(&entry->file, &request->base,
-						raftfs_session(locks->fs));
+						session_valid(locks->fs));
 
 	if (is_quick) {
 		entry->taken = entry->is_in_round = entry->may_grant = true;

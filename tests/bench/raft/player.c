@@ -179,7 +179,7 @@ static bool lease_holds(const struct player *player, uint64_t key)
 	       cons.lease_valid && is_settled(player, &cons, key) &&
 	       clock.disruptions == cons.lease_disruptions &&
 	       clock_raw_ns() < cons.lease_until_raw_ns &&
-	       !clock_slept_since(cons.lease_slept_ns);
+	       !clock_suspended_since(cons.lease_slept_ns);
 }
 
 static void get(struct player *player, struct slot *slot)

@@ -14,7 +14,11 @@ REPLACE(clock_raw_ns, site_raw_ns);
 REPLACE(clock_boot_ns, site_lease_ns);
 REPLACE(clock_wall_ns, site_wall_ns);
 REPLACE(clock_slewed_boot_ns, site_boot_ns);
-REPLACE(clock_slept_ns, site_slept_ns);
+REPLACE(clock_suspended_ns, site_slept_ns);
+REPLACE(clock_suspended_since, site_suspended_since);
+REPLACE(clock_paused_ns, site_paused_ns);
+REPLACE(clock_pause_mark, site_pause_mark);
+REPLACE(clock_sees_pauses, site_sees_pauses);
 REPLACE(clock_slept_since, site_slept_since);
 REPLACE(boot_hash, site_boot_hash);
 REPLACE(tsc_is_invariant, site_has_tsc);
@@ -56,6 +60,27 @@ int64_t site_slept_ns(void)
 bool site_slept_since(int64_t slept_ns)
 {
 	return slept_ns != 0 && site_slept_ns() > slept_ns;
+}
+
+bool site_suspended_since(int64_t suspended_ns)
+{
+	return site_slept_since(suspended_ns);
+}
+
+/* These hosts have no counter that shows a pause. */
+bool site_sees_pauses(void)
+{
+	return false;
+}
+
+int64_t site_paused_ns(void)
+{
+	return 0;
+}
+
+struct pause_mark site_pause_mark(void)
+{
+	return (struct pause_mark){.khz = 0};
 }
 
 bool site_has_tsc(void)

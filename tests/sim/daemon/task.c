@@ -152,6 +152,9 @@ REPLACE(clock_slept_steady_ns, read_steady_time_slept);
 REPLACE(clock_wall_ns, read_wall_clock);
 REPLACE(clock_slept_ns, read_time_slept);
 REPLACE(clock_slept_since, has_slept_since);
+REPLACE(clock_suspended_ns, read_time_suspended);
+REPLACE(clock_suspended_since, was_suspended_since);
+REPLACE(clock_paused_ns, read_time_paused);
 REPLACE(randombytes_buf, draw_bytes);
 REPLACE(process_notify, skip_notification);
 REPLACE(log_line, narrate_line);
@@ -196,6 +199,22 @@ int64_t read_time_slept(void)
 bool has_slept_since(int64_t slept_ns)
 {
 	return read_time_slept() - slept_ns > CLOCK_SLEEP_UNSEEN_NS;
+}
+
+/* The simulated kernel counts all the time slept as a suspend. */
+int64_t read_time_suspended(void)
+{
+	return read_time_slept();
+}
+
+bool was_suspended_since(int64_t suspended_ns)
+{
+	return has_slept_since(suspended_ns);
+}
+
+int64_t read_time_paused(void)
+{
+	return 0;
 }
 
 void draw_bytes(void *const bytes, const size_t count)

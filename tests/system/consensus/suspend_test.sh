@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The leader's machine is suspended, others write, it wakes: no read shows the
 # old value, also while nothing on the machine has noticed the suspend yet.
-# A migration that VMClock reports ends the lease in the same way.
+# A pause of its virtual machine, or a migration that VMClock reports, ends the
+# lease in the same way.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/fails.sh
@@ -18,23 +19,24 @@ migrate() { python3 tests/system/clock/devices.py migrate "$W/vmclock"; }
 world 3
 migrate
 for n in 1 2 3; do
-	printf '%020d' 0 >"$W/suspended$n"
-	prefix[n]="env LD_PRELOAD=$B/suspend.so SUSPENDED_FILE=$W/suspended$n"
+	printf '%020d' 0 | tee "$W/paused$n" >"$W/suspended$n"
+	prefix[n]="env LD_PRELOAD=$B/suspend.so SUSPENDED_FILE=$W/suspended$n PAUSED_FILE=$W/paused$n"
 done
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 synced() { status_of "$1" | grep -q '"quality": *"SYNCED"'; }
 
+sees_pauses() { grep -qw hypervisor /proc/cpuinfo; }
 now_ns() { date +%s%N; }
 fall_asleep() { # N
 	pause "$1" && asleep_ns=$(now_ns)
 }
 # In place: the node's processes have the file mapped.
-end_sleep() { # N
+end_sleep() { # file
 	local before
-	before=$((10#$(cat "$W/suspended$1")))
-	printf '%020d' $((before + $(now_ns) - asleep_ns)) 1<>"$W/suspended$1"
+	before=$((10#$(cat "$1")))
+	printf '%020d' $((before + $(now_ns) - asleep_ns)) 1<>"$1"
 }
 
 reads_alone() { # N: it answers by its lease
@@ -44,6 +46,8 @@ reads_alone() { # N: it answers by its lease
 }
 
 for round in 1 2; do
+	how=suspended
+	[ "$round" = 1 ] || ! sees_pauses || how=paused
 	wait_until 20 leader_by 1
 	old=$(await_leader 1)
 	other=$((old % 3 + 1))
@@ -55,8 +59,9 @@ for round in 1 2; do
 	echo "old$round" | rfs "$old" put - /value
 	fall_asleep "$old"
 	echo "new$round" | rfs "$other" put - /value
-	ok "while it sleeps, a write goes through n$other" $?
-	end_sleep "$old"
+	ok "while it is $how, a write goes through n$other" $?
+	[ "$how" = suspended ] || sleep 0.2 # a shorter gap is no pause
+	end_sleep "$W/$how$old"
 
 	# Only storaged runs so far: the lease check is on its own.
 	kill -CONT "$(child_pid "$old" storaged)"

@@ -30,7 +30,8 @@ static void publish(struct fixture *f, uint32_t disruptions)
 		.asof_ns = now_ns,
 		.bound_ns = NS_PER_MS,
 		.void_after_ns = now_ns + 3600 * NS_PER_SEC,
-		.slept_ns = clock_slept_ns(),
+		.slept_ns = clock_suspended_ns(),
+		.pause = clock_pause_mark(),
 		.vm_marker = vmclock_marker(),
 	};
 
@@ -109,6 +110,26 @@ static void a_migration_counts_as_a_suspend(void **state)
 	assert_true(before.usable);
 }
 
+/* The core gets no length, which would be wrong after a false alarm. */
+static void a_pause_counts_as_a_migration(void **state)
+{
+	struct fixture *f = *state;
+	struct raft_now before, now;
+
+	if (!clock_sees_pauses())
+		skip();
+	pages_now(f->pages, &before);
+	assert_true(before.usable);
+	pause_for(2 * PAUSE_GAP_MIN_NS);
+	pages_now(f->pages, &now);
+	assert_int_equal(now.slept_ns, before.slept_ns + 1);
+	assert_false(now.usable);
+	publish(f, 2);
+	pages_now(f->pages, &before);
+	assert_int_equal(now.slept_ns, before.slept_ns);
+	assert_true(before.usable);
+}
+
 static void utc_is_a_seed_and_no_cluster_time(void **state)
 {
 	struct fixture *f = *state;
@@ -160,6 +181,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_migration_counts_as_a_suspend,
+						begin, end),
+		cmocka_unit_test_setup_teardown(a_pause_counts_as_a_migration,
 						begin, end),
 		cmocka_unit_test_setup_teardown(
 			the_core_hears_of_a_suspend_at_once, begin, end),

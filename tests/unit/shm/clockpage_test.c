@@ -64,6 +64,7 @@ static struct clock_sample sample_of(int64_t n)
 		.void_after_ns = n * 5,
 		.wall_offset_ns = n * 7,
 		.slept_ns = n * 5,
+		.pause = {(uint64_t)n * 13, n * 17, (uint32_t)n + 9},
 		.vm_marker = (uint64_t)n * 11,
 		.low_inset_ns = (uint32_t)n + 1,
 		.high_inset_ns = (uint32_t)n + 2,
@@ -101,6 +102,9 @@ static void assert_same(const struct clock_sample *a,
 	assert_int_equal(a->void_after_ns, b->void_after_ns);
 	assert_int_equal(a->wall_offset_ns, b->wall_offset_ns);
 	assert_int_equal(a->slept_ns, b->slept_ns);
+	assert_int_equal(a->pause.cycles, b->pause.cycles);
+	assert_int_equal(a->pause.raw_ns, b->pause.raw_ns);
+	assert_int_equal(a->pause.khz, b->pause.khz);
 	assert_int_equal(a->vm_marker, b->vm_marker);
 	assert_int_equal(a->low_inset_ns, b->low_inset_ns);
 	assert_int_equal(a->high_inset_ns, b->high_inset_ns);
@@ -295,7 +299,8 @@ static void the_layout_is_what_the_manual_says(void **state)
 		BODY(second_growth_ppb), BODY(second_void_after_ns),
 		BODY(learnt_ppb),
 		BODY(host), BODY(date_offset_ns), BODY(date_set_raw_ns),
-		BODY(date_worth), BODY(has_rival),
+		BODY(date_worth), BODY(has_rival), BODY(pause_cycles),
+		BODY(pause_raw_ns), BODY(pause_khz),
 	};
 	const size_t count = sizeof(fields) / sizeof(fields[0]);
 	FILE *manual = fopen("man/raftfs-clockpage.5", "r");

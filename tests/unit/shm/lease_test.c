@@ -92,7 +92,7 @@ static int make_pages(void **state)
 	struct cons_sample cons = good_cons;
 
 	cons.lease_until_raw_ns = clock_raw_ns() + 3600 * NS_PER_SEC;
-	cons.lease_slept_ns = clock_slept_ns();
+	cons.lease_slept_ns = clock_suspended_ns();
 	conspage_write(pages.cons, &cons);
 	clockpage_write(pages.clock, &good_clock);
 	*state = &pages;
@@ -166,6 +166,26 @@ static void a_suspend_voids_the_lease_before_anybody_notices(void **state)
 	assert_false(lease_check(pages->cons, pages->clock, &point));
 }
 
+static void a_pause_voids_the_lease_before_anybody_notices(void **state)
+{
+	struct pages *pages = *state;
+	struct clock_sample clock = good_clock;
+	struct lease_point point;
+
+	if (!clock_sees_pauses())
+		skip();
+	clock.pause = clock_pause_mark();
+	clockpage_write(pages->clock, &clock);
+	assert_true(lease_check(pages->cons, pages->clock, &point));
+	pause_for(2 * PAUSE_GAP_MIN_NS);
+	for (int i = 0; i < 2; i++)
+		assert_false(lease_check(pages->cons, pages->clock, &point));
+	/* A process that has seen a pause can use later leases. */
+	clock.pause = clock_pause_mark();
+	clockpage_write(pages->clock, &clock);
+	assert_true(lease_check(pages->cons, pages->clock, &point));
+}
+
 static void a_migration_voids_the_lease_before_anybody_notices(void **state)
 {
 	struct pages *pages = *state;
@@ -195,6 +215,7 @@ int main(void)
 		PAGE_TEST(a_missing_page_means_no_lease),
 		PAGE_TEST(a_revoked_or_superseded_page_means_no_lease),
 		PAGE_TEST(a_suspend_voids_the_lease_before_anybody_notices),
+		PAGE_TEST(a_pause_voids_the_lease_before_anybody_notices),
 		PAGE_TEST(a_migration_voids_the_lease_before_anybody_notices),
 		PAGE_TEST(a_lease_in_the_past_means_no_lease),
 	};

@@ -77,7 +77,8 @@ static struct clock_sample synced_sample(void)
 		.bound_ns = 50 * NS_PER_US,
 		.growth_ppb = 200000,
 		.void_after_ns = raw_ns + 60 * NS_PER_SEC,
-		.slept_ns = clock_slept_ns(),
+		.slept_ns = clock_suspended_ns(),
+		.pause = clock_pause_mark(),
 	};
 }
 
@@ -209,6 +210,27 @@ static void there_is_no_bound_right_after_a_suspend(void **state)
 		assert_int_equal(rfsclock_now(f->clock, &now), 0);
 		assert_int_equal(now.quality, RFSCLOCK_DISRUPTED);
 		assert_true(now.latest_ns == INT64_MAX);
+	}
+}
+
+/* No raw time passes between the two readings. */
+static void there_is_no_bound_right_after_a_pause(void **state)
+{
+	struct fixture *f = *state;
+	struct rfsclock_interval now;
+
+	if (!clock_sees_pauses())
+		skip();
+	for (int i = 0; i < 2; i++) {
+		publish(f);
+		for (int j = 0; j < 3; j++)
+			assert_int_equal(rfsclock_now(f->clock, &now), 0);
+		assert_int_equal(now.quality, RFSCLOCK_SYNCED);
+		pause_for(2 * PAUSE_GAP_MIN_NS);
+		assert_int_equal(rfsclock_now(f->clock, &now), 0);
+		assert_int_equal(now.quality, RFSCLOCK_DISRUPTED);
+		assert_int_equal(rfsclock_timeline(f->clock, &now), 0);
+		assert_int_equal(now.quality, RFSCLOCK_DISRUPTED);
 	}
 }
 
@@ -704,6 +726,7 @@ int main(void)
 		ON_PAGE(utc_has_a_bound_of_its_own),
 		ON_PAGE(the_timeline_is_a_clock_of_its_own),
 		ON_PAGE(there_is_no_bound_right_after_a_suspend),
+		ON_PAGE(there_is_no_bound_right_after_a_pause),
 		ON_PAGE(without_a_bound_the_interval_is_everything),
 		ON_PAGE(a_page_its_writer_left_behind_becomes_unsynced),
 		ON_PAGE(disrupted_is_told_and_has_no_interval),

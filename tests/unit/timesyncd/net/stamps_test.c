@@ -189,7 +189,7 @@ static void stamps_count_from_the_rate_that_this_process_set(void **state)
 	for (int64_t percent = -10; percent <= 10; percent += 5) {
 		const int64_t ms_ns = NS_PER_MS + percent * 10000; /* of wall */
 		const int64_t t_ns = INT64_MAX / 4;
-		const struct stamps last = { t_ns, t_ns, t_ns, t_ns, 1, 0 };
+		const struct stamps last = { t_ns, t_ns, t_ns, t_ns, 1, 0, 0 };
 		struct stamps now = last;
 		int64_t raw_ns, error_ns;
 

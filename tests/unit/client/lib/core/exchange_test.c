@@ -285,6 +285,29 @@ static void an_eager_session_is_renewed_early(void **state)
 	assert_int_equal(session_lease_due(lease, LIFE_NS / 8), SESSION);
 }
 
+static void after_a_pause_only_a_later_renewal_counts(void **state)
+{
+	struct session_lease *lease = &inflight.session;
+	struct call earlier = {.mutation = false};
+	struct call later = {.mutation = false};
+
+	(void)state;
+	session_lease_note_pauses(lease, 0, 1);
+	assert_int_equal(session_lease_valid(lease, 1), SESSION);
+	session_lease_ask(&earlier, SESSION, 1);
+	session_lease_note_pauses(lease, NS_PER_SEC, NS_PER_SEC);
+	session_lease_granted(lease, &earlier);
+	assert_int_equal(session_lease_valid(lease, NS_PER_SEC), 0);
+	assert_int_equal(session_lease_doubted(lease), SESSION);
+	assert_int_equal(session_lease_due(lease, NS_PER_SEC), SESSION);
+
+	session_lease_ask(&later, SESSION, NS_PER_SEC);
+	session_lease_granted(lease, &later);
+	session_lease_note_pauses(lease, NS_PER_SEC, 2 * NS_PER_SEC);
+	assert_int_equal(session_lease_valid(lease, 2 * NS_PER_SEC), SESSION);
+	assert_int_equal(session_lease_due(lease, 2 * NS_PER_SEC), 0);
+}
+
 static void only_data_gets_more_time_from_a_slow_store(void **state)
 {
 	struct call write, other;
@@ -315,6 +338,7 @@ int main(void)
 		TEST(a_lock_command_acknowledges_what_was_given_up),
 		TEST(a_slow_clock_does_not_outlast_the_session),
 		TEST(an_eager_session_is_renewed_early),
+		TEST(after_a_pause_only_a_later_renewal_counts),
 		TEST(only_data_gets_more_time_from_a_slow_store),
 	};
 

@@ -115,7 +115,7 @@ static void make_pages(struct scene *scene)
 		.lease_valid = true,
 		.lease_until_raw_ns = clock_raw_ns() + 3600 * NS_PER_SEC,
 		.lease_ns = NS_PER_SEC,
-		.lease_slept_ns = clock_slept_ns(),
+		.lease_slept_ns = clock_suspended_ns(),
 		.commit_index = 10,
 		.last_index = 10,
 	};
