@@ -109,6 +109,8 @@ struct side {
 	 * limits of the offset, -1 for lower limits. */
 	double turn;
 	double queue_ns;
+	/* The sums of the weights, and of the weighted x and y. */
+	double weight_sum, x_sum, y_sum;
 };
 
 struct sides {
@@ -121,6 +123,16 @@ struct sides {
 static double wander_ns(double wander_ppb, double age_s)
 {
 	return wander_ppb * age_s * sqrt(age_s / 3);
+}
+
+static void sum_side(struct side *side)
+{
+	side->weight_sum = side->x_sum = side->y_sum = 0;
+	for (uint32_t i = 0; i < side->count; i++) {
+		side->weight_sum += side->weight[i];
+		side->x_sum += side->weight[i] * side->x[i];
+		side->y_sum += side->weight[i] * side->y[i];
+	}
 }
 
 static void fill_side(struct side *side, const struct corridor_wall *wall,
@@ -142,6 +154,7 @@ static void fill_side(struct side *side, const struct corridor_wall *wall,
 			     loose_ns;
 		side->weight[i] = 1 / (1 + share * share);
 	}
+	sum_side(side);
 }
 
 /* Takes the line with this drift that touches the side's points from below, and
@@ -151,10 +164,15 @@ static double hull(const struct side *side, double drift_ppb)
 {
 	double slope = side->turn * drift_ppb;
 	double least = side->y[0] - slope * side->x[0];
+	double other = least;
 
-	for (uint32_t i = 1; i < side->count; i++)
+	/* Two minima, from both ends, need not wait for each other. */
+	for (uint32_t i = 1, end = side->count; i < end; i++) {
+		end--;
 		least = smaller(least, side->y[i] - slope * side->x[i]);
-	return least;
+		other = smaller(other, side->y[end] - slope * side->x[end]);
+	}
+	return smaller(least, other);
 }
 
 /* Returns the weighted sum of the points' heights above a line. The line has
@@ -163,12 +181,10 @@ static double hull(const struct side *side, double drift_ppb)
 static double strain(const struct side *side, double drift_ppb, double wall_ns)
 {
 	double slope = side->turn * drift_ppb;
-	double sum_ns = 0;
 
-	for (uint32_t i = 0; i < side->count; i++)
-		sum_ns += side->weight[i] *
-			  (side->y[i] - slope * side->x[i] - wall_ns);
-	return sum_ns / side->queue_ns;
+	return (side->y_sum - slope * side->x_sum -
+		wall_ns * side->weight_sum) /
+	       side->queue_ns;
 }
 
 /* The positions of two parallel lines, as their offsets in ns at the time of
@@ -407,6 +423,7 @@ static void ignore_bursts(struct side *side, double drift_ppb)
 		if (side->y[i] - slope * side->x[i] - wall_ns >
 		    BURST_QUEUES * side->queue_ns)
 			side->weight[i] = 0;
+	sum_side(side);
 }
 
 static void fill_sides(struct sides *sides, const struct corridor *corridor,
