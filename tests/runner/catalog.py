@@ -181,7 +181,10 @@ def simulations() -> Iterator[Job]:
     keepers = f"{SIM} --roles --scenario objects --minutes 2 --seeds 128"
     yield Job("sim-keepers", CAMPAIGN, "simulations", keepers, seconds=120)
     yield Job("new-sim-keepers", CAMPAIGN, "simulations", f'{keepers} --seed "$FIRST_SEED"', seconds=120, new_seeds=128)
-    yield Job("clocksim", CI, "simulations", '"$B"/raftfs-clocksim --check --seeds 1', "long")
+    clocksim = '"$B"/raftfs-clocksim --check'
+    yield Job("clocksim", CI, "simulations", f'{clocksim} --seeds 1 --storm-seed "$VERSION_SEED"', "long")
+    yield Job("new-storms", CAMPAIGN, "simulations", f'{clocksim} --scenario "storm_*" --seed "$FIRST_SEED" --seeds 40',
+              seconds=120, new_seeds=40)
     policy = "tests/sim/clock/policy_test"
     yield Job("policy-seeds", RELEASE, "simulations", f'"$B"/{policy} 1000 1001', "deep", "step", (policy,),
               seconds=90)

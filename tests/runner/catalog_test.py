@@ -36,7 +36,7 @@ BY_ARGUMENTS = '''
     /raftfs-sim --scenario failover --seeds 4
     /asan/raftfs-sim --seeds 12
     /asan/raftfs-sim --roles --seeds 14 --minutes 2
-    /raftfs-clocksim --check --seeds 1
+    /raftfs-clocksim --check --seeds 1 --storm-seed "$VERSION_SEED"
     /soak/run.sh --seeds "$VERSION_SEED" --minutes 3
     tests/runner/earlier.sh
 '''.strip().splitlines()

@@ -1,14 +1,18 @@
 /* raftfs-clocksim: the clock core on simulated networks and oscillators.
  *
- *	raftfs-clocksim [--seeds N] [--seed S] [--scenario NAME]...
- *	                [--interval S] [--figures] [--check] [--trace]
+ *	raftfs-clocksim [--seeds N] [--seed S] [--storm-seed S]
+ *	                [--scenario PATTERN] [--interval S] [--figures]
+ *	                [--check] [--trace]
  *
+ * --storm-seed is the first seed of the storms, if it differs from --seed. The
+ * other scenarios have targets for accuracy, which not every seed reaches.
  * --interval replaces the polling of the scenarios, to compare at equal
  * packets. Prints a row per scenario. --figures prints "figure NAME VALUE UNIT"
  * lines for make bench-clock. --check: a few seeds; each scenario is one test,
  * which fails when any published interval missed the truth or a target was
  * missed; the last line is "N passed, N failed".
  */
+#include <fnmatch.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <math.h>
@@ -21,6 +25,7 @@
 
 struct options {
 	uint64_t seed;
+	uint64_t storm_seed; /* 0: `seed` */
 	uint32_t seeds;
 	const char *scenario;
 	double interval_s; /* 0: each scenario's own */
@@ -44,6 +49,7 @@ static void print_figures(const struct scenario *scenario,
 		{"rms_us", measure_rms_us(m), "us"},
 		{"max_us", m->max_us, "us"},
 		{"violations", (double)m->violations, "count"},
+		{"excused", (double)m->excused, "count"},
 		{"bound_mean_us", bound_mean_us(m), "us"},
 		{"packets_per_s", m->packets_per_s / m->runs, "1/s"},
 		{"requests_per_h",
@@ -63,10 +69,11 @@ static void print_row(const struct scenario *scenario, const struct measure *m)
 {
 	printf("%-12s rms %9.3f us  max %9.1f us  bound %9.1f us  "
 	       "%6.3f packets/s  recovers %6.1f s  usable %5.1f s  "
-	       "%" PRIu64 "/%" PRIu64 " wrong  %" PRIu64 " without",
+	       "%" PRIu64 "/%" PRIu64 " wrong  %" PRIu64 " excused  "
+	       "%" PRIu64 " without",
 	       scenario->name, measure_rms_us(m), m->max_us, bound_mean_us(m),
 	       m->packets_per_s / m->runs, m->recover_s, m->usable_s,
-	       m->violations, m->checks, m->unusable);
+	       m->violations, m->checks, m->excused, m->unusable);
 	if (scenario->pool > 0)
 		printf("  %.1f requests/h", m->pool_per_h / m->runs);
 	putchar('\n');
@@ -114,6 +121,9 @@ static bool run(const struct options *options, const struct scenario *given)
 {
 	struct scenario polled = *given;
 	const struct scenario *scenario = &polled;
+	const uint64_t seed = given->storm && options->storm_seed != 0
+				      ? options->storm_seed
+				      : options->seed;
 	struct measure m;
 
 	if (options->interval_s > 0) {
@@ -124,10 +134,9 @@ static bool run(const struct options *options, const struct scenario *given)
 	measure_init(&m);
 	for (uint32_t i = 0; i < options->seeds; i++)
 		if (scenario->relays > 0)
-			hierarchy_measure(&m, scenario, options->seed + i);
+			hierarchy_measure(&m, scenario, seed + i);
 		else
-			measure_run(&m, scenario, options->seed + i,
-				    options->tracing);
+			measure_run(&m, scenario, seed + i, options->tracing);
 	if (options->figures)
 		print_figures(scenario, &m);
 	else
@@ -138,8 +147,8 @@ static bool run(const struct options *options, const struct scenario *given)
 
 static int usage(void)
 {
-	fputs("usage: raftfs-clocksim [--seeds N] [--seed S] "
-	      "[--scenario NAME] [--interval S] [--figures] [--check] "
+	fputs("usage: raftfs-clocksim [--seeds N] [--seed S] [--storm-seed S] "
+	      "[--scenario PATTERN] [--interval S] [--figures] [--check] "
 	      "[--trace]\n",
 	      stderr);
 	return 2;
@@ -149,6 +158,7 @@ static bool parse(int argc, char **argv, struct options *options)
 {
 	static const struct option names[] = {
 		{"seed", required_argument, NULL, 's'},
+		{"storm-seed", required_argument, NULL, 'r'},
 		{"seeds", required_argument, NULL, 'n'},
 		{"scenario", required_argument, NULL, 'S'},
 		{"interval", required_argument, NULL, 'i'},
@@ -163,6 +173,9 @@ static bool parse(int argc, char **argv, struct options *options)
 		switch (option) {
 		case 's':
 			options->seed = strtoull(optarg, NULL, 10);
+			break;
+		case 'r':
+			options->storm_seed = strtoull(optarg, NULL, 10);
 			break;
 		case 'n':
 			options->seeds = (uint32_t)strtoul(optarg, NULL, 10);
@@ -186,27 +199,26 @@ static bool parse(int argc, char **argv, struct options *options)
 			return false;
 		}
 	}
-	return optind == argc && options->seeds > 0 &&
-	       (options->scenario == NULL ||
-		scenario_by_name(options->scenario) != NULL);
+	return optind == argc && options->seeds > 0;
 }
 
 int main(int argc, char **argv)
 {
-	struct options options = {.seed = 1, .seeds = 3};
+	struct options options = {.seed = 1, .seeds = 3, .scenario = "*"};
 	uint32_t passed = 0, failed = 0;
 
 	if (!parse(argc, argv, &options))
 		return usage();
 	for (const struct scenario *s = scenarios; s->name != NULL; s++) {
-		if (options.scenario != NULL &&
-		    s != scenario_by_name(options.scenario))
+		if (fnmatch(options.scenario, s->name, 0) != 0)
 			continue;
 		if (run(&options, s))
 			passed++;
 		else
 			failed++;
 	}
+	if (passed + failed == 0)
+		return usage();
 	if (options.check)
 		printf("%" PRIu32 " passed, %" PRIu32 " failed\n", passed,
 		       failed);

@@ -26,6 +26,7 @@ double measure_rms_us(const struct measure *measure)
 struct run {
 	const struct sim *sim;
 	struct measure *measure;
+	uint64_t seed;
 	bool warm;
 	double second;
 	double worst_us; /* of this instant */
@@ -47,10 +48,10 @@ static void complain(const struct run *run, uint32_t index,
 {
 	if (run->measure->violations++ < 5)
 		fprintf(stderr,
-			"%s: node %u at %.3f s: off by %" PRId64
-			" ns, bound %" PRId64 " ns\n",
-			run->sim->scenario->name, index + 1, run->second,
-			reading->error_ns, reading->bound_ns);
+			"%s: seed %" PRIu64 ": node %u at %.3f s: "
+			"off by %" PRId64 " ns, bound %" PRId64 " ns\n",
+			run->sim->scenario->name, run->seed, index + 1,
+			run->second, reading->error_ns, reading->bound_ns);
 }
 
 static void read_node(struct run *run, uint32_t index)
@@ -60,10 +61,12 @@ static void read_node(struct run *run, uint32_t index)
 	double error_us = (double)reading.error_ns / 1e3;
 	double bound_us = (double)reading.bound_ns / 1e3;
 
-	if (reading.usable) {
-		measure->checks++;
-		if (!reading.holds && !server_step_is_unknown(run->sim, index) &&
-		    !storm_is_blind(run->sim, index))
+	measure->checks += reading.usable;
+	if (reading.usable && !reading.holds) {
+		if (server_step_is_unknown(run->sim, index) ||
+		    storm_is_blind(run->sim, index))
+			measure->excused++;
+		else
 			complain(run, index, &reading);
 	}
 	if (reading.quality == TIMESYNC_SYNCED && pool_is_long_gone(run->sim))
@@ -144,7 +147,8 @@ void measure_run(struct measure *measure, const struct scenario *scenario,
 		 uint64_t seed, int tracing)
 {
 	struct sim *sim = sim_new(scenario, seed, tracing > 0);
-	struct run run = {.sim = sim, .measure = measure, .beyond_s = -1};
+	struct run run = {
+		.sim = sim, .measure = measure, .seed = seed, .beyond_s = -1};
 	int64_t end_ns = scenario->seconds * NS_PER_SEC;
 	uint64_t packets = 0, requests = 0;
 	double usable_s = -1;
@@ -168,7 +172,9 @@ void measure_run(struct measure *measure, const struct scenario *scenario,
 			       run.worst_us);
 	}
 	if (storm_keeps_down(sim)) {
-		fprintf(stderr, "%s: not SYNCED after the storm\n", scenario->name);
+		fprintf(stderr,
+			"%s: seed %" PRIu64 ": not SYNCED after the storm\n",
+			scenario->name, seed);
 		measure->violations++;
 	}
 

@@ -13,6 +13,9 @@ struct measure {
 	uint64_t error_count;
 	double max_us;
 	uint64_t checks, violations;
+	/* The readings that missed the true time, on a node that could not know
+	 * of a pause or of a step of its server yet. They are no violations. */
+	uint64_t excused;
 	double bound_sum_us;
 	uint64_t bound_count;
 	double packets_per_s; /* packets that one node sends */

@@ -9,7 +9,7 @@
 #include "tests/sim/clock/measure.h"
 #include "tests/sim/clock/sim.h"
 
-/* raftfs-clocksim --check runs the seeds below this. */
+/* By default, raftfs-clocksim runs the seeds below this. */
 #define FIRST_SEED 4
 
 static void run_storm(const char *name, uint64_t first, uint64_t seeds)
