@@ -1,8 +1,9 @@
-"""The measured rate and disputes about the bound: rules I22 and I23 of CONSENSUS.md."""
+"""The measured rate, disputes, and the votes on the bound: rules I22, I23 and I26 of CONSENSUS.md."""
 
 CORE = 'timesyncd/core/'
 DISPUTE = CORE + 'dispute.c'
 RATE = CORE + 'rate.c'
+SELECT = CORE + 'select.c'
 UTC = CORE + 'utc.c'
 
 STORMS = {
@@ -28,7 +29,25 @@ STORIES = {
     'i23-liar-waits': (DISPUTE, 'party->lost_ns = raw_ns;', 'party->wait_ns = 0;'),
     'i23-last-to-fall-silent': (CORE + 'state.c', 'return peer->heard_ns != 0;', 'return false;'),
     'bound-far': (CORE + 'bound.c', '+ clock->far_ns', ''),
+    'i22-third-answer': (CORE + 'polling.c', 't->ageing.stage == AGEING_TENTATIVE', 'false'),
+    'i26-stale-votes': (UTC, 'loyal[i].heard &= !is_stale(t, i);', ''),
+    'i26-stale-relay': (UTC, '!is_stale(t, i) &&', ''),
+    'i26-wide-overlap': (UTC, 't->ageing.stage == AGEING_CONFIRMED &&', ''),
+    'i26-recants': (CORE + 'peer.c', 'if (had_claim &&', 'if (false && had_claim &&'),
+}
+SELECTIONS = {
+    'i26-absent': (SELECT, 'MAX(voters, bench->count)', 'MAX(0 * voters, bench->count)'),
+    'i26-narrows': (SELECT, 'interval_intersect(own, bench->possible)', 'interval_intersect(own, selection->interval)'),
+    'i26-founds': (SELECT, 'SELECT_AGREED, bench->possible)', 'SELECT_AGREED, selection->interval)'),
+    'i26-half-agree': (SELECT, '2 * selection->truechimers >= bench->voters', 'selection->truechimers > 0'),
+}
+VOTES = {
+    'i26-rate-of-nodes': (CORE + 'ageing.c', 'ballot.count : vote_count(t)', 'ballot.count : 0'),
+    'i26-rate-of-servers': (CORE + 'ageing.c', 'ballot.count + lost', 'ballot.count + 0 * lost'),
+    'i26-leader-is-back': (CORE + 'timesync.c', 'leader->misses = 0;', '{}'),
+    'i26-asks-half': (CORE + 'asking.c', '(state_voters(t) + 1) / 2', 'state_voters(t) / 2'),
 }
 
-MUTANTS = STORMS | STORIES
-ASKED = dict.fromkeys(STORMS, 'sim/clock/storm_test') | dict.fromkeys(STORIES, 'timesyncd/core/utc_test')
+MUTANTS = STORMS | STORIES | SELECTIONS | VOTES
+ASKED = (dict.fromkeys(STORMS, 'sim/clock/storm_test') | dict.fromkeys(STORIES, 'timesyncd/core/utc_test')
+         | dict.fromkeys(SELECTIONS, 'timesyncd/core/select_test') | dict.fromkeys(VOTES, 'timesyncd/core/vote_test'))

@@ -8,6 +8,7 @@
 #include "timesyncd/core/marzullo.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
+#include "timesyncd/core/vote.h"
 
 #define CONFIRMING_ANSWERS 3
 
@@ -78,15 +79,16 @@ static void cast(struct ballot *ballot, struct rate_range range)
 		(struct interval){range.low_ppb, range.high_ppb};
 }
 
-/* Sets *range to the rates that a majority of the votes covers. Returns false
- * if there is no majority. */
-static bool count_ballot(const struct ballot *ballot, struct rate_range *range)
+/* Sets *range to the rates that a majority of `voters` may accept. Returns
+ * false if there is no such rate, or if too few have voted to rule one out. */
+static bool count_ballot(const struct ballot *ballot, uint32_t voters,
+			 struct rate_range *range)
 {
-	struct interval got =
-		marzullo_select(ballot->votes, ballot->count).interval;
+	struct interval got = marzullo_possible(ballot->votes, ballot->count,
+						MAX(voters, ballot->count));
 
 	*range = (struct rate_range){got.low_ns, got.high_ns};
-	return !interval_is_empty(got);
+	return !interval_is_empty(got) && got.low_ns != MARZULLO_ANY.low_ns;
 }
 
 /* Returns the possible rates of cluster time against our raw clock, according
@@ -108,32 +110,41 @@ static struct rate_range rate_by_node(const struct timesync *t,
 /* Sets *range to the rates on which most external references (such as NTP
  * servers) agree. Returns false if there is no majority. A reference may be
  * slewing its clock, so its rate may be wrong. Therefore the range is widened
- * to include all rates that are within rho_ppb of our own oscillator. */
+ * to include all rates that are within rho_ppb of our own oscillator.
+ * References that have fallen silent may accept any rate, so the last one that
+ * answers does not decide alone. */
 static bool ask_references(struct timesync *t, int64_t raw_ns,
 			   struct rate_range *range)
 {
 	struct ballot ballot = {.count = 0};
-	uint32_t confirming = 0;
+	struct rate_range likely;
+	uint32_t confirming = 0, lost = 0;
 	bool heard = false;
 
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
-		if (!state_has_vote(t, peer) || peer->outvoted_ns != 0)
+		if (t->config.peer_gap_ns[i] == 0 || peer->outvoted_ns != 0)
 			continue;
+		if (!state_has_vote(t, peer)) {
+			lost += peer->heard_ns != 0;
+			continue;
+		}
 		heard |= peer_bears_witness(peer, t->epoch.number, raw_ns);
 		confirming += peer->filter.in_a_row >= CONFIRMING_ANSWERS;
 		cast(&ballot, peer->claim.valid
 				      ? filter_mean_rate(&peer->filter)
 				      : rate_within(RATE_PAIR_MAX_PPB));
 	}
-	if (!heard || !count_ballot(&ballot, range))
+	if (!heard || !count_ballot(&ballot, ballot.count, &likely))
 		return false;
+	if (!count_ballot(&ballot, ballot.count + lost, range))
+		*range = rate_within(RATE_PAIR_MAX_PPB);
 	if (2 * confirming > ballot.count)
 		t->ageing.stage = AGEING_CONFIRMED;
 	else if (t->ageing.stage == AGEING_UNKNOWN)
 		t->ageing.stage = AGEING_TENTATIVE;
-	t->ageing.likely_ppb = rate_nearest_ppb(*range, 0);
+	t->ageing.likely_ppb = rate_nearest_ppb(likely, 0);
 	*range = rate_hull(allow(t, *range), rate_within(t->limits.rho_ppb));
 	return true;
 }
@@ -155,7 +166,9 @@ static bool ask_nodes(const struct timesync *t, int64_t raw_ns,
 		    (t->utc.relay == 0 || state_is_relay(t, i)))
 			cast(&ballot, rate_by_node(t, peer));
 	}
-	if (!count_ballot(&ballot, range))
+	if (!count_ballot(&ballot,
+			  t->utc.relay != 0 ? ballot.count : vote_count(t),
+			  range))
 		return false;
 	if (t->utc.relay != 0 ||
 	    (t->config.follows && 2 * ballot.count > t->peer_count))

@@ -124,11 +124,16 @@ static uint32_t silent_nodes(const struct timesync *t)
 /* Returns how many nodes may be asked for the time; normally max_peers. While
  * some node does not answer, the clock counts as SYNCED only if a majority of
  * all nodes agrees (state.c). The result is then high enough to ask that
- * majority. */
+ * majority. Without the leader, only half of all nodes can narrow the bound
+ * (select.h), and this node is not among them. */
 static uint32_t places_now(const struct timesync *t)
 {
 	uint32_t others = state_majority(t) - 1;
 
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->peers[i].id == t->epoch.leader &&
+		    is_silent(&t->peers[i]))
+			others = (state_voters(t) + 1) / 2;
 	if (t->asks_all)
 		return t->peer_count;
 	return others > t->config.max_peers ? others : t->config.max_peers;

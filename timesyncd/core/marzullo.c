@@ -22,24 +22,34 @@ static void stretch(struct interval *hull, int64_t t_ns)
 		hull->high_ns = t_ns;
 }
 
-/* Returns the smallest interval around all points that a majority of `claims`
- * contains. The claims are closed intervals, so only their end points need to
+/* Returns the smallest interval around all points that `needed` of the `claims`
+ * contain. The claims are closed intervals, so only their end points need to
  * be tested. */
-static struct interval majority_hull(const struct interval *claims,
-				     uint32_t count)
+static struct interval hull_of(const struct interval *claims, uint32_t count,
+			       uint32_t needed)
 {
 	struct interval hull = { .low_ns = INT64_MAX, .high_ns = INT64_MIN };
-	uint32_t majority = count / 2 + 1;
 
 	for (uint32_t i = 0; i < count; i++) {
 		if (interval_is_empty(claims[i]))
 			continue;
-		if (coverage(claims, count, claims[i].low_ns) >= majority)
+		if (coverage(claims, count, claims[i].low_ns) >= needed)
 			stretch(&hull, claims[i].low_ns);
-		if (coverage(claims, count, claims[i].high_ns) >= majority)
+		if (coverage(claims, count, claims[i].high_ns) >= needed)
 			stretch(&hull, claims[i].high_ns);
 	}
 	return hull;
+}
+
+struct interval marzullo_possible(const struct interval *claims, uint32_t count,
+				  uint32_t voters)
+{
+	CHECK(count <= voters);
+
+	const uint32_t majority = voters / 2 + 1, absent = voters - count;
+
+	return absent >= majority ? MARZULLO_ANY
+				  : hull_of(claims, count, majority - absent);
 }
 
 struct selection marzullo_select(const struct interval *claims, uint32_t count)
@@ -47,7 +57,7 @@ struct selection marzullo_select(const struct interval *claims, uint32_t count)
 	struct selection got = { 0 };
 
 	CHECK(count <= MARZULLO_CLAIMS_MAX);
-	got.interval = majority_hull(claims, count);
+	got.interval = hull_of(claims, count, count / 2 + 1);
 	for (uint32_t i = 0; i < count; i++) {
 		if (interval_is_empty(claims[i]) ||
 		    interval_is_empty(

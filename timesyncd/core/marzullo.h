@@ -15,6 +15,7 @@
 #include "common/interval.h"
 
 #define MARZULLO_CLAIMS_MAX 32
+#define MARZULLO_ANY	    ((struct interval){INT64_MIN, INT64_MAX})
 
 struct selection {
 	struct interval interval;   /* empty when no majority agrees */
@@ -29,6 +30,14 @@ struct selection {
  * overlap it. An empty claim agrees with nothing. count is from 0 to
  * MARZULLO_CLAIMS_MAX. */
 struct selection marzullo_select(const struct interval *claims, uint32_t count);
+
+/* Returns the smallest interval around all points that a majority of `voters`
+ * may accept. `count` of them have made a claim, and each of the others may
+ * accept any point. So the result contains the truth while fewer than half of
+ * the voters are wrong, whoever is absent. It is MARZULLO_ANY if the absent
+ * voters are a majority. */
+struct interval marzullo_possible(const struct interval *claims, uint32_t count,
+				  uint32_t voters);
 
 static inline bool selection_has(const struct selection *s, uint32_t i)
 {

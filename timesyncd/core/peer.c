@@ -87,12 +87,25 @@ static struct interval clock_at_t4(const struct timesync_clock *clock,
 	return (struct interval){ middle_ns - half_ns, middle_ns + half_ns };
 }
 
+/* Returns true if a node has given up its time: the two clocks that it has
+ * published contradict each other at its raw time raw_ns. */
+static bool has_recanted(const struct timesync_clock *old,
+			 const struct timesync_clock *clock, int64_t raw_ns)
+{
+	const struct interval was = timesync_clock_ends_at(old, raw_ns);
+
+	return !interval_is_empty(was) &&
+	       !interval_meets(was, timesync_clock_ends_at(clock, raw_ns));
+}
+
 static void take_claim(struct peer *peer,
 		       const struct timesync_exchange *exchange,
 		       const struct exchange_limits *limits)
 {
 	const struct timesync_clock *clock = &exchange->server_clock;
 	const struct exchange_sample *sample = filter_newest(&peer->filter);
+	const struct timesync_clock old = peer->clock;
+	const bool had_claim = peer->claim.valid;
 
 	peer->clock = *clock;
 	peer->heard_raw_ns = exchange->t3_ns;
@@ -100,6 +113,9 @@ static void take_claim(struct peer *peer,
 			    is_in_range(peer, exchange->t3_ns);
 	if (!peer->claim.valid)
 		return;
+	if (had_claim && !reference_is_id(peer->id) &&
+	    has_recanted(&old, clock, exchange->t3_ns))
+		peer->outvoted_ns = 0;
 
 	struct interval raw = filter_interval_at(
 		&peer->filter, exchange->t4_ns, limits->rho_ppb);

@@ -73,8 +73,8 @@ struct peer {
 	 * request is noted. The value may be up to a second too early. */
 	int64_t asked_us_ns;
 	bool truechimer;
-	/* If the peer is an external time reference: our raw time at which the
-	 * other sources last outvoted it. 0 while it is not outvoted. */
+	/* Our raw time at which the references' majority last outvoted this
+	 * peer, a reference or a node (utc.c). 0 while it is not outvoted. */
 	int64_t outvoted_ns;
 	/* Static text that says why the peer's time is not used. */
 	const char *why;

@@ -347,7 +347,9 @@ int64_t polling_due_ns(const struct timesync *t, uint32_t index)
 		return sent_ns + MAX(least_ns, doubled(2 * POLLING_LEAST_NS,
 						       server->silent_count,
 						       POLLING_MOST_NS));
-	if (peer->misses > 0 || server->urgent)
+	/* The bound grows fast until a third answer has confirmed the rate. */
+	if (peer->misses > 0 || server->urgent ||
+	    (t->utc.backed && t->ageing.stage == AGEING_TENTATIVE))
 		return sent_ns + least_ns;
 	/* Servers with the same interval are asked together, even after a
 	 * retry. */

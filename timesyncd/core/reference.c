@@ -1,6 +1,8 @@
 /* Finds the majority of the references. */
 #include "timesyncd/core/reference.h"
 
+#include <sys/param.h>
+
 #include "common/check.h"
 #include "timesyncd/core/marzullo.h"
 
@@ -46,16 +48,12 @@ static int narrowest(const struct select_voice *voices, uint32_t count,
 /* Returns the interval on which a majority of the references may agree. The
  * first `heard` elements of `claims` are the answers; each of the `absent`
  * references is assumed to agree with any time. Without that assumption, one
- * liar and one wide interval could form the majority. `claims` must have room
- * for all references. */
-static struct interval allow_for_absent(struct interval *claims, uint32_t heard,
-					 uint32_t absent)
+ * liar and one wide interval could form the majority. If most are absent, the
+ * result covers all answers. */
+static struct interval allow_for_absent(const struct interval *claims,
+					uint32_t heard, uint32_t absent)
 {
-	uint32_t count = heard;
-
-	while (count < heard + absent && count + 1 < 2 * heard)
-		claims[count++] = (struct interval){INT64_MIN, INT64_MAX};
-	return marzullo_select(claims, count).interval;
+	return marzullo_possible(claims, heard, heard + MIN(absent, heard - 1));
 }
 
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,

@@ -2,6 +2,8 @@
  * Marzullo's intersection; select.h lists the cases. */
 #include "timesyncd/core/select.h"
 
+#include <sys/param.h>
+
 #include "common/check.h"
 #include "timesyncd/core/marzullo.h"
 
@@ -13,10 +15,14 @@ struct bench {
 	int claim_of_peer[TIMESYNC_PEERS_MAX];
 	int claim_of_self;
 	uint32_t count;
+	/* The times that the claims do not rule out (marzullo_possible()). */
+	struct interval possible;
+	uint32_t voters;
 };
 
 static void seat(struct bench *bench, const struct select_voice *self,
-		 const struct select_voice *peers, uint32_t peer_count)
+		 const struct select_voice *peers, uint32_t peer_count,
+		 uint32_t voters)
 {
 	CHECK(peer_count <= TIMESYNC_PEERS_MAX);
 	bench->count = 0;
@@ -32,6 +38,9 @@ static void seat(struct bench *bench, const struct select_voice *self,
 		bench->claim_of_peer[i] = (int)bench->count;
 		bench->claims[bench->count++] = peers[i].claim;
 	}
+	bench->voters = MAX(voters, bench->count);
+	bench->possible =
+		marzullo_possible(bench->claims, bench->count, bench->voters);
 }
 
 static bool agrees(const struct selection *selection, int claim)
@@ -79,15 +88,31 @@ static void judge_with_leader(struct select_result *result,
 	decide(result, SELECT_AGREED, truth);
 }
 
+/* Returns true if the peers alone give a bound: at least half of the voters
+ * agree, and so many cannot all be wrong. */
+static bool founds(const struct bench *bench, const struct selection *selection)
+{
+	const bool enough = 2 * selection->truechimers >= bench->voters;
+
+	CHECK(!enough || bench->possible.low_ns != MARZULLO_ANY.low_ns);
+	return enough;
+}
+
+/* The majority of those who answer decides who agrees, and whether our own
+ * interval is dropped. It may be a minority of the voters, so only
+ * bench->possible founds or narrows the bound. */
 static void judge_without_leader(struct select_result *result,
 				 const struct bench *bench,
 				 const struct selection *selection)
 {
 	bool majority = !interval_is_empty(selection->interval);
 
+	CHECK(!majority ||
+	      (bench->possible.low_ns <= selection->interval.low_ns &&
+	       bench->possible.high_ns >= selection->interval.high_ns));
 	if (bench->claim_of_self < 0) {
-		if (majority)
-			decide(result, SELECT_AGREED, selection->interval);
+		if (majority && founds(bench, selection))
+			decide(result, SELECT_AGREED, bench->possible);
 		return;
 	}
 
@@ -97,44 +122,63 @@ static void judge_without_leader(struct select_result *result,
 		decide(result, SELECT_ALONE, own);
 	else if (agrees(selection, bench->claim_of_self))
 		decide(result, SELECT_AGREED,
-		       interval_intersect(own, selection->interval));
+		       interval_intersect(own, bench->possible));
 	else
 		blame_self(result, bench, selection->interval);
 }
 
 static void count_agreeing(struct select_result *result,
-			   const struct bench *bench, uint32_t peer_count)
+			   const struct select_voice *peers,
+			   uint32_t peer_count, struct interval with)
 {
-	if (result->verdict != SELECT_AGREED)
-		return;
 	for (uint32_t i = 0; i < peer_count; i++) {
-		int claim = bench->claim_of_peer[i];
-
-		if (claim < 0 || interval_is_empty(interval_intersect(
-					 bench->claims[claim], result->truth)))
+		if (!peers[i].heard || !interval_meets(peers[i].claim, with))
 			continue;
 		result->agreeing_mask |= UINT32_C(1) << i;
 		result->agreeing_count++;
 	}
 }
 
+struct select_result select_undecided(const struct select_voice *self,
+				      const struct select_voice *peers,
+				      uint32_t peer_count)
+{
+	struct select_result result = {
+		.verdict = self->heard ? SELECT_ALONE : SELECT_NOTHING,
+		.truth = self->claim,
+	};
+
+	count_agreeing(&result, peers, peer_count,
+		       self->heard ? self->claim : MARZULLO_ANY);
+	result.agreeing_count = 0;
+	return result;
+}
+
 struct select_result select_judge(const struct select_voice *self,
 				  const struct select_voice *peers,
-				  uint32_t peer_count, int leader_index)
+				  uint32_t peer_count, uint32_t voters,
+				  int leader_index)
 {
+	const bool led = leader_index >= 0 && peers[leader_index].heard;
 	struct select_result result = { .verdict = SELECT_NOTHING };
 	struct selection selection;
 	struct bench bench;
 
-	seat(&bench, self, peers, peer_count);
+	seat(&bench, self, peers, peer_count, voters);
 	selection = marzullo_select(bench.claims, bench.count);
-	if (leader_index >= 0 && peers[leader_index].heard)
+	if (led)
 		judge_with_leader(
 			&result, &bench, &selection,
 			peers[leader_index].claim,
 			agrees(&selection, bench.claim_of_peer[leader_index]));
 	else
 		judge_without_leader(&result, &bench, &selection);
-	count_agreeing(&result, &bench, peer_count);
+	if (result.verdict == SELECT_NOTHING || result.verdict == SELECT_ALONE)
+		return select_undecided(self, peers, peer_count);
+	if (result.verdict == SELECT_AGREED)
+		count_agreeing(&result, peers, peer_count,
+			       led ? result.truth
+				   : interval_intersect(result.truth,
+							selection.interval));
 	return result;
 }

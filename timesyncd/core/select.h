@@ -10,8 +10,12 @@
  *  - The majority, or just the leader, contradicts us: our own clock broke.
  *  - The majority contradicts the leader: there is no bound.
  *  - The leader is not heard, and a majority agrees with us: our interval,
- *    intersected with the majority's.
+ *    without the times that are ruled out.
  *  - The leader is not heard, and there is no majority: our extrapolation.
+ *
+ * Without the leader, a time is ruled out only if at least half of all voters
+ * exclude it, because fewer may all be wrong (I26). A voter that is not heard
+ * excludes nothing. So a minority neither founds nor narrows a bound.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_SELECT_H
 #define RAFTFS_TIMESYNCD_CORE_SELECT_H
@@ -58,9 +62,18 @@ struct select_result {
 
 /* Decides which interval to believe, from our own last interval `self` and
  * those of the peers. leader_index is the leader's index in `peers`; -1 if the
- * leader has given no interval. */
+ * leader has given no interval. `voters` counts all who have a vote, heard or
+ * not. */
 struct select_result select_judge(const struct select_voice *self,
 				  const struct select_voice *peers,
-				  uint32_t peer_count, int leader_index);
+				  uint32_t peer_count, uint32_t voters,
+				  int leader_index);
+
+/* Returns the result for peers that decide nothing: SELECT_ALONE with `self`,
+ * or SELECT_NOTHING without it. No peer is outvoted then, so agreeing_mask
+ * names all that `self` does not contradict. agreeing_count is 0. */
+struct select_result select_undecided(const struct select_voice *self,
+				      const struct select_voice *peers,
+				      uint32_t peer_count);
 
 #endif

@@ -2,12 +2,11 @@
  * requests early. */
 #include "timesyncd/core/state.h"
 
+#include <sys/param.h>
+
 #include "timesyncd/core/reference.h"
 
-/* Returns the number of nodes among which a majority is counted: this node, and
- * at most max_peers others. While a node is silent, all nodes count, because
- * those that answer may be the smaller side of a partition. */
-static uint32_t voters(const struct timesync *t)
+uint32_t state_voters(const struct timesync *t)
 {
 	uint32_t asked = t->peer_count < t->config.max_peers || t->chosen_silent
 				 ? t->peer_count
@@ -18,13 +17,12 @@ static uint32_t voters(const struct timesync *t)
 
 uint32_t state_majority(const struct timesync *t)
 {
-	return voters(t) / 2 + 1;
+	return state_voters(t) / 2 + 1;
 }
 
 uint32_t state_sources_needed(const struct timesync *t)
 {
-	uint32_t wanted = t->config.min_peers < voters(t) ? t->config.min_peers
-							  : voters(t);
+	uint32_t wanted = MIN(t->config.min_peers, state_voters(t));
 
 	return wanted > state_majority(t) ? wanted : state_majority(t);
 }

@@ -101,6 +101,11 @@ struct timesync {
 	const char *why;
 };
 
+/* Returns the number of nodes among which a majority is counted: this node, and
+ * at most max_peers others. While a node is silent, all nodes count, because
+ * those that answer may be the smaller side of a partition. */
+uint32_t state_voters(const struct timesync *t);
+
 /* state_majority() returns the size of a majority of this node and the nodes
  * that it may ask. state_sources_needed() returns how many nodes must agree for
  * SYNCED. */

@@ -278,6 +278,15 @@ static void note_miss(struct timesync *t, int64_t raw_ns, struct peer *peer)
 	}
 }
 
+/* Gives the leader three more requests before it counts as silent (vote.h). */
+static void await_leader(struct timesync *t)
+{
+	struct peer *leader = state_peer(t, t->epoch.leader);
+
+	if (leader != NULL)
+		leader->misses = 0;
+}
+
 static void count_misses(struct timesync *t, int64_t raw_ns, struct peer *peer,
 			 bool had_reference)
 {
@@ -288,6 +297,9 @@ static void count_misses(struct timesync *t, int64_t raw_ns, struct peer *peer,
 	bool ends_outage =
 		t->config.peer_gap_ns[peer - t->peers] > 0 && !had_reference;
 
+	/* The leader may be back as well, and just answer later. */
+	if (peer->misses >= REFERENCE_SILENT_MISSES)
+		await_leader(t);
 	peer->misses = 0;
 	if (ends_outage)
 		recall_silent(t, raw_ns);
@@ -437,8 +449,10 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 		if (event->epoch.anchor_raw_ns >= t->trust_since_ns)
 			t->disrupted = false;
 	}
-	if ((new_epoch || new_leader) && !t->epoch.carried)
+	if ((new_epoch || new_leader) && !t->epoch.carried) {
+		await_leader(t);
 		state_hurry(t, event->raw_ns);
+	}
 }
 
 void timesync_step(struct timesync *t, const struct timesync_event *event,

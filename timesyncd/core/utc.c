@@ -69,6 +69,15 @@ static bool can_ask_references(const struct timesync *t)
 	return false;
 }
 
+/* Returns true if the node has no vote, because our references have outvoted it
+ * (note_stale()). A relay votes again when we can ask no reference, because it
+ * is then the only way to UTC. */
+static bool is_stale(const struct timesync *t, uint32_t index)
+{
+	return !is_reference(t, index) && t->peers[index].outvoted_ns != 0 &&
+	       (can_ask_references(t) || !state_is_relay(t, index));
+}
+
 /* Chooses a relay to follow. A relay is a node that gets UTC directly from
  * external references. Returns the index of the best relay, or -1 if no
  * majority of the relays agrees. The best relay's interval in `voices` is
@@ -92,6 +101,7 @@ static int choose_relay(const struct timesync *t,
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		relays[i] = voices[i];
 		marks[i] = voices[i].heard && state_is_relay(t, i) &&
+			   !is_stale(t, i) &&
 			   (!checks ||
 			    interval_meets(self->claim, voices[i].claim));
 	}
@@ -163,7 +173,8 @@ static struct select_result select_under(const struct timesync *t,
 
 	for (uint32_t i = 0; i < count; i++) {
 		loyal[i] = voices[i];
-		if (reference >= 0 && voices[i].heard)
+		loyal[i].heard &= !is_stale(t, i);
+		if (reference >= 0 && loyal[i].heard)
 			loyal[i].heard = interval_meets(
 				voices[i].claim, voices[reference].claim);
 	}
@@ -273,6 +284,46 @@ static void note_outvoted(struct timesync *t, int64_t raw_ns,
 		} else if ((selected->agreeing_mask >> i & 1) != 0) {
 			selected->agreeing_mask &= ~(UINT32_C(1) << i);
 			selected->agreeing_count--;
+		}
+	}
+}
+
+/* Marks the nodes whose time our servers have refuted as outvoted: those that
+ * contradict the servers, and after a step those that shared our old time. All
+ * nodes may have been paused together, so even most of them can be wrong.
+ *
+ * A later overlap clears the mark only if our rate is confirmed. Until then our
+ * interval widens so fast that it soon covers their wrong time again. A jump of
+ * the node's own time clears the mark too (peer.c). */
+static void note_stale(struct timesync *t, int64_t raw_ns,
+		       const struct select_voice *voices,
+		       const struct weighed *got)
+{
+	const int chosen = got->verdict.reference;
+
+	if (chosen < 0)
+		return;
+
+	const bool by_servers = is_reference(t, (uint32_t)chosen) &&
+				t->peers[chosen].id != REFERENCE_SYSTEM_ID;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct peer *node = &t->peers[i];
+		const bool differs =
+			voices[i].heard &&
+			!interval_meets(voices[i].claim,
+					got->verdict.selected.truth);
+
+		if (is_reference(t, i))
+			continue;
+		if (differs || (got->stepped && !node->party.dissents)) {
+			if (by_servers)
+				node->outvoted_ns = raw_ns;
+		} else if (got->stepped ||
+			   (t->ageing.stage == AGEING_CONFIRMED &&
+			    voices[i].heard &&
+			    node->heard_ns > node->outvoted_ns)) {
+			node->outvoted_ns = 0;
 		}
 	}
 }
@@ -554,6 +605,7 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	    selected->verdict != SELECT_ALONE)
 		return got.verdict;
 	note_outvoted(t, raw_ns, voices, &got);
+	note_stale(t, raw_ns, voices, &got);
 	if (got.stepped) {
 		tell_step(t, raw_ns, selected->truth);
 		polling_note_step(t, raw_ns);

@@ -14,10 +14,16 @@
 #include "timesyncd/core/select.h"
 #include "timesyncd/core/state.h"
 
+/* Returns the number of voters, heard or not: a follower's sources, or this
+ * node and the nodes that it may ask. References vote apart (reference.h).
+ *
+ * Of three nodes, a leader that stays silent is not counted while the third
+ * node measures it. Nobody is left to check the third node then, and one
+ * cut link would otherwise cost this node its time. */
+uint32_t vote_count(const struct timesync *t);
+
 /* Decides which interval to believe, from our own last interval `self` and the
- * peers' `voices`. On a node this calls select_judge(). On a follower whose
- * sources have no majority, the result's agreeing_mask names the sources that
- * `self` does not contradict. */
+ * peers' `voices`. On a node this calls select_judge(). */
 struct select_result vote_judge(const struct timesync *t,
 				const struct select_voice *self,
 				const struct select_voice *voices,

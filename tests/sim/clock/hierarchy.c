@@ -6,6 +6,8 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/state.h"
 
 #define TIMEOUT_NS NS_PER_SEC
 #define LOOK_NS	   (100 * NS_PER_MS)
@@ -311,6 +313,19 @@ void hierarchy_wake(struct hierarchy *h, uint32_t index)
 	step(h, index, (struct timesync_event){.type = TIMESYNC_EV_TICK});
 }
 
+/* UTC has no leader, so the other nodes take its carrier for a reference. */
+static void make_reference(struct hierarchy *h, uint32_t node)
+{
+	for (uint32_t i = 0; i < HIERARCHY_NODES; i++) {
+		struct timesync_config config = h->hosts[i].timesync->config;
+
+		for (uint32_t k = 0; k < config.peer_count; k++)
+			if (config.peers[k] == node + 1)
+				config.peer_gap_ns[k] = REFERENCE_SYSTEM_GAP_NS;
+		timesync_configure(h->hosts[i].timesync, &config);
+	}
+}
+
 void hierarchy_elect(struct hierarchy *h, uint32_t node, uint64_t epoch,
 		     int64_t ahead_ns)
 {
@@ -319,6 +334,8 @@ void hierarchy_elect(struct hierarchy *h, uint32_t node, uint64_t epoch,
 		at > 0 ? timeline_ns(h, at - 1) + ahead_ns : INT64_C(1) << 60;
 
 	CHECK(at < HIERARCHY_EPOCHS_MAX);
+	if (epoch == REFERENCE_EPOCH)
+		make_reference(h, node);
 	h->epochs[at].number = epoch;
 	h->epochs[at].carrier = node;
 	h->epochs[at].offset_ns =

@@ -454,6 +454,81 @@ static void a_step_of_a_minority_moves_nobody(void **state)
 	}
 }
 
+/* Runs, and demands that node n alone is right whenever it has a bound. */
+static void run_right(uint32_t n, int seconds)
+{
+	for (int i = 0; i < 10 * seconds; i++) {
+		run(S / 10);
+
+		struct interval at = timesync_clock_at(clock_of(n), raw_of(n));
+
+		assert_true(interval_is_empty(at) ||
+			    interval_contains(at, time_of(&w.utc)));
+	}
+}
+
+static void nodes_that_missed_a_step_do_not_undo_it(void **state)
+{
+	(void)state;
+	plan(3, 3);
+	begin();
+	for (uint32_t n = 0; n < 3; n++)
+		w.nodes[n].unrouted = true;
+	run(60 * S);
+	w.nodes[1].stalled = w.nodes[2].stalled = true;
+	step_sources(3, 500 * NS_PER_MS, 0);
+	w.nodes[0].unrouted = false;
+	while (!w.nodes[0].core->utc.backed)
+		run(NS_PER_MS);
+	w.nodes[0].unrouted = true;
+	run_right(0, 60);
+}
+
+/* Node 1's interval widens fast after the step, and soon covers the time of its
+ * old relay. */
+static void a_relay_that_missed_a_step_is_followed_once_it_knows(void **state)
+{
+	const struct timesync_event hurry = {.type = TIMESYNC_EV_HURRY};
+
+	(void)state;
+	plan(2, 3);
+	w.public = w.nodes[1].unrouted = true;
+	begin();
+	assert_int_equal(w.nodes[1].core->utc.relay, 1);
+	w.nodes[1].unrouted = false;
+	w.nodes[0].stalled = true;
+	w.nodes[0].lie_ns = 2 * S;
+	run(200 * S);
+	step_sources(3, 500 * NS_PER_MS, 0);
+	while (w.nodes[1].core->ageing.stage == AGEING_CONFIRMED)
+		run(NS_PER_MS);
+	run_right(1, 20);
+	step(1, hurry);
+	run_right(1, 10);
+	assert_int_equal(w.nodes[1].core->utc.relay, 0);
+	w.nodes[0].lie_ns = 500 * NS_PER_MS;
+	step(1, hurry);
+	run_right(1, 10);
+	assert_int_equal(w.nodes[1].core->utc.relay, 1);
+}
+
+static void the_rate_is_confirmed_soon_after_a_step(void **state)
+{
+	(void)state;
+	plan(1, 3);
+	w.public = true;
+	begin();
+	run(2000 * S);
+	for (int steps = 0; steps < 2; steps++) {
+		step_sources(3, S, 0);
+		while (w.nodes[0].core->ageing.stage == AGEING_CONFIRMED)
+			run(S);
+		run(3 * POLLING_LEAST_NS);
+		assert_int_equal(w.nodes[0].core->ageing.stage,
+				 AGEING_CONFIRMED);
+	}
+}
+
 static void a_long_step_back_is_told_to_readers(void **state)
 {
 	struct scale scale = {
@@ -1224,6 +1299,10 @@ int main(void)
 			servers_that_disagree_give_no_time_at_the_start),
 		cmocka_unit_test(a_step_of_most_references_is_followed),
 		cmocka_unit_test(a_step_of_a_minority_moves_nobody),
+		cmocka_unit_test(nodes_that_missed_a_step_do_not_undo_it),
+		cmocka_unit_test(
+			a_relay_that_missed_a_step_is_followed_once_it_knows),
+		cmocka_unit_test(the_rate_is_confirmed_soon_after_a_step),
 		cmocka_unit_test(a_long_step_back_is_told_to_readers),
 		cmocka_unit_test(one_wild_answer_moves_nothing),
 		cmocka_unit_test(a_jump_of_the_raw_clock_is_still_a_disruption),
