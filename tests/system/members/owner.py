@@ -174,7 +174,8 @@ class Owner:
 
     def read_steady_status(self, host: int) -> Advice | None:
         while (advice := self.read_status(host)) is not None:
-            time.sleep(STEADY_S if self.steps_of(advice) else 0.3)
+            acts = any(not LOOKS.match(step["command"].strip()) for step in STEP.finditer(self.choose(advice)))
+            time.sleep(STEADY_S if acts else 0.3)
             if self.read_status(host) == advice:
                 break
         return advice
