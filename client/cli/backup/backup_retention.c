@@ -176,6 +176,26 @@ size_t backup_retention_find_large(const struct backup_retention *rules,
 
 /* --- expiry --- */
 
+int64_t backup_retention_hold_end(const struct backup_retention_item *items,
+				  size_t count, int64_t until_sec,
+				  int64_t now_sec, int64_t every_sec)
+{
+	for (size_t i = count; i-- > 0;) {
+		if (items[i].made_sec >= until_sec - BACKUP_RETENTION_HELD_SEC)
+			continue;
+		const unsigned long run_count =
+			items[count - 1].number - items[i].number;
+		const int64_t left_sec =
+			BACKUP_RETENTION_HELD_SEC -
+			every_sec * (int64_t)MIN(run_count,
+						 BACKUP_RETENTION_HELD_SEC);
+
+		return left_sec > 0 ? MAX(until_sec, now_sec + left_sec)
+				    : until_sec;
+	}
+	return until_sec;
+}
+
 static bool is_inherited(const struct backup_retention *rules,
 			 const struct backup_retention_item *item,
 			 int64_t now_sec)

@@ -90,6 +90,14 @@ backup_retention_next(const struct backup_retention *rules,
 		      const struct backup_retention_item *items, size_t count,
 		      int64_t now_sec);
 
+/* Returns when a hold ends that began BACKUP_RETENTION_HELD_SEC before
+ * until_sec. That is later than until_sec if the schedule, which runs every
+ * every_sec, has not made the backups of that time yet. So neither a jump of
+ * the date nor a power cut ends a hold. */
+int64_t backup_retention_hold_end(const struct backup_retention_item *items,
+				  size_t count, int64_t until_sec,
+				  int64_t now_sec, int64_t every_sec);
+
 /* Sets `stays` and `is_relied_on` in each item. Returns the number of backups
  * that do not stay. */
 size_t backup_retention_choose(const struct backup_retention *rules,

@@ -395,6 +395,7 @@ static int fill_directory(struct cli *cli, const struct schedule_survey *survey,
 		.spare_bytes = spare_bytes_of(plan->backup_dir,
 					      survey->sum.used_bytes),
 		.now_ns = survey->sum.now_ns,
+		.every_sec = plan->backup_every_ns / NS_PER_SEC,
 		.taken_ns = label.taken_ns,
 		/* A read-only disk has taken no marks of damage. */
 		.rereads = !has_run_well(plan),

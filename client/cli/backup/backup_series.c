@@ -35,6 +35,7 @@ static const char no_room[] =
 struct series {
 	struct cli *cli;
 	const struct backup_series_order *order;
+	struct backup_retention rules; /* the order's, after prolong_holds() */
 	struct backup_list list;   /* a removed file stays in it, as damaged */
 	struct backup_aside aside; /* a removed file has 0 bytes */
 	char *dropped;
@@ -46,17 +47,6 @@ static char *path_of(const struct series *series, const char *name,
 	CHECK(snprintf(path, PATH_MAX, "%s/%s", series->order->dir, name) <
 	      PATH_MAX);
 	return path;
-}
-
-static bool read_list(struct series *series)
-{
-	backup_list_free(&series->list);
-	if (!backup_list_read(&series->list, &series->order->dir, 1,
-			      BACKUP_LIST_SCHEDULED))
-		return false;
-	backup_list_apply_marks(&series->list, true);
-	backup_aside_read(&series->aside, series->order->dir);
-	return true;
 }
 
 static struct backup_list_item *newest_of(const struct series *series)
@@ -109,6 +99,36 @@ static struct backup_retention_item *describe(const struct backup_list *list,
 		};
 	}
 	return items;
+}
+
+static void prolong_holds(const struct backup_list *list,
+			  struct backup_aside *aside,
+			  struct backup_retention *rules, int64_t now_sec,
+			  int64_t every_sec)
+{
+	struct backup_retention_item *items = describe(list, aside);
+
+	rules->held_until_sec = backup_retention_hold_end(
+		items, list->count, rules->held_until_sec, now_sec, every_sec);
+	for (size_t i = 0; i < aside->count; i++)
+		aside->files[i].until_sec = backup_retention_hold_end(
+			items, list->count, aside->files[i].until_sec, now_sec,
+			every_sec);
+	free(items);
+}
+
+static bool read_list(struct series *series)
+{
+	backup_list_free(&series->list);
+	if (!backup_list_read(&series->list, &series->order->dir, 1,
+			      BACKUP_LIST_SCHEDULED))
+		return false;
+	backup_list_apply_marks(&series->list, true);
+	backup_aside_read(&series->aside, series->order->dir);
+	series->rules = series->order->rules;
+	prolong_holds(&series->list, &series->aside, &series->rules,
+		      now_sec_of(series), series->order->every_sec);
+	return true;
 }
 
 /* --- removing --- */
@@ -172,7 +192,7 @@ static bool verify_relied_on(struct series *series,
 static size_t choose(const struct series *series,
 		     struct backup_retention_item *items)
 {
-	const struct backup_retention *rules = &series->order->rules;
+	const struct backup_retention *rules = &series->rules;
 	const int64_t now_sec = now_sec_of(series);
 	size_t count = series->list.count;
 
@@ -333,9 +353,9 @@ struct clearing {
 static enum backup_retention_rank
 rank_of(const struct series *series, const struct clearing *clearing, size_t at)
 {
-	return backup_retention_rank_of(
-		&series->order->rules, &clearing->items[at],
-		at == clearing->large, now_sec_of(series));
+	return backup_retention_rank_of(&series->rules, &clearing->items[at],
+					at == clearing->large,
+					now_sec_of(series));
 }
 
 /* The newest file of a chain that has its highest rank. */
@@ -419,7 +439,7 @@ static bool remove_in_order(struct series *series, size_t kept,
 		.missing_bytes = missing_bytes};
 
 	clearing.large = backup_retention_find_large(
-		&series->order->rules, clearing.items, series->list.count,
+		&series->rules, clearing.items, series->list.count,
 		now_sec_of(series));
 	const bool ok =
 		remove_aside(series, &clearing, false) &&
@@ -501,7 +521,7 @@ static const char *const incomplete_names[] = {BACKUP_LIST_EARLIER,
 static bool has_own_chain(const struct series *series)
 {
 	return series->list.count > 0 &&
-	       newest_of(series)->number >= series->order->rules.first_own;
+	       newest_of(series)->number >= series->rules.first_own;
 }
 
 static struct backup_retention_item sizes_of(const struct manifest_head *head)
@@ -617,7 +637,7 @@ static const char *publish(struct series *series, char *next)
 	strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", &tm);
 	snprintf(name, sizeof(name), "%06lu-%s-%s.tar",
 		 MAX(newest != NULL ? newest->number + 1 : 1,
-		     series->order->rules.first_own),
+		     series->rules.first_own),
 		 date, head.since == 0 ? "full" : "incr");
 	if (!rename_file(series, BACKUP_LIST_NEXT, name))
 		return "the new file cannot be renamed";
@@ -716,8 +736,7 @@ static struct backup_list_item *choose_base(const struct series *series)
 	struct backup_retention_item *items =
 		describe(&series->list, &series->aside);
 	const bool needs_full = backup_retention_needs_full(
-		&series->order->rules, items, series->list.count,
-		now_sec_of(series));
+		&series->rules, items, series->list.count, now_sec_of(series));
 
 	free(items);
 	if (needs_full &&
@@ -954,9 +973,13 @@ backup_series_judge(char *dir, const struct backup_retention *rules,
 	health.is_known =
 		backup_list_read(&list, &dir, 1, BACKUP_LIST_SCHEDULED);
 	if (health.is_known && list.count > 0) {
+		const int64_t now_sec = now_ns / NS_PER_SEC;
+		const int64_t every_sec = MAX(every_ns / NS_PER_SEC, 1);
+		struct backup_retention held = *rules;
+
 		backup_list_apply_marks(&list, false);
-		judge_list(&list, &aside, rules, now_ns / NS_PER_SEC,
-			   MAX(every_ns / NS_PER_SEC, 1), &health);
+		prolong_holds(&list, &aside, &held, now_sec, every_sec);
+		judge_list(&list, &aside, &held, now_sec, every_sec, &health);
 	}
 	judge_aside(&aside, &health);
 	free(aside.files);

@@ -23,7 +23,8 @@ struct backup_series_order {
 	 * not fill the host's root disk. */
 	uint64_t spare_bytes;
 	int64_t now_ns;
-	int64_t taken_ns; /* when this cluster got the directory */
+	int64_t every_sec; /* the period of the schedule */
+	int64_t taken_ns;  /* when this cluster got the directory */
 	/* Verify the earlier backups before an incremental one is built on
 	 * them. */
 	bool rereads;

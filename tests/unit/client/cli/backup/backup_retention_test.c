@@ -417,9 +417,67 @@ static void the_work_of_an_incomplete_backup_stays(void **state)
 	assert_false(shelf.items[0].stays);
 }
 
+static void a_hold_lasts_for_a_week_of_backups_at_any_date(void **state)
+{
+	struct shelf *shelf = begin((struct backup_retention){.newest = 30});
+
+	(void)state;
+	run_days(shelf, 3, TREE_BYTES);
+	const int64_t until_sec =
+		shelf->now_sec + DAY_SEC + BACKUP_RETENTION_HELD_SEC;
+
+	shelf->now_sec += 34 * 365 * DAY_SEC;
+	for (int day = 1; day <= 8; day++) {
+		run_days(shelf, 1, TREE_BYTES);
+		assert_int_equal(
+			backup_retention_hold_end(shelf->items, shelf->count,
+						  until_sec, shelf->now_sec,
+						  DAY_SEC) > shelf->now_sec,
+			day < 7);
+	}
+}
+
+/* Three periods of each kind have a backup before the jump, and two after it.
+ */
+static void a_jump_of_the_date_costs_one_backup_of_each_kind(void **state)
+{
+	(void)state;
+	for (int years = -34; years <= 34; years += 68) {
+		struct shelf *shelf = begin((struct backup_retention){
+			.newest = 1, .periods = {0, 3, 3, 3, 3}});
+
+		run_days(shelf, 800, TREE_BYTES);
+		const struct shelf before = *shelf;
+
+		shelf->now_sec += (int64_t)years * 365 * DAY_SEC;
+		run_days(shelf, 1, TREE_BYTES);
+		for (enum schedule_kind kind = SCHEDULE_DAILY;
+		     kind < SCHEDULE_KINDS; kind++) {
+			const int64_t last_sec =
+				schedule_period_start(kind, before.now_sec);
+			const int64_t other_sec =
+				schedule_period_start(kind, last_sec - 1);
+			int found = 0;
+
+			for (size_t i = 0; i < shelf->count; i++) {
+				const int64_t start_sec = schedule_period_start(
+					kind, shelf->items[i].made_sec);
+
+				found |= (start_sec == last_sec) |
+					 (start_sec == other_sec) << 1;
+			}
+			assert_int_equal(found, 3);
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			a_hold_lasts_for_a_week_of_backups_at_any_date),
+		cmocka_unit_test(
+			a_jump_of_the_date_costs_one_backup_of_each_kind),
 		cmocka_unit_test(the_work_of_an_incomplete_backup_stays),
 		cmocka_unit_test(a_count_alone_keeps_whole_chains),
 		cmocka_unit_test(weeks_and_months_cost_one_file_each),
