@@ -116,17 +116,12 @@ static struct evidence_verdict by_clocks(const struct evidence *e)
 	const struct panel all = {e, EVIDENCE_BOOTED};
 	const struct panel kept = {e, EVIDENCE_KEPT};
 	const uint32_t most = e->host_count / 2 + 1, size = size_of(all);
-	uint32_t able = e->host_count;
-	struct evidence_verdict verdict = {.floor_ns = e->past_ns};
+	struct evidence_verdict verdict = {
+		.rank = size >= most ? EVIDENCE_MAJORITY : EVIDENCE_NONE,
+		.date = allowed_by(all, most),
+		.floor_ns = e->past_ns,
+	};
 
-	for (uint32_t i = 0; i < e->count; i++)
-		able -= evidence_is_lost(&e->clocks[i], e->past_ns);
-	/* Absent hosts may still tell a date, so they count against the few. */
-	if (size >= most)
-		verdict.rank = EVIDENCE_MAJORITY;
-	else if (size > able / 2)
-		verdict.rank = EVIDENCE_HOST;
-	verdict.date = allowed_by(all, size >= most ? most : able / 2 + 1);
 	if (allowed_by(kept, most).high_ns < e->past_ns)
 		verdict.floor_ns = EVIDENCE_LEAST_NS;
 	verdict.guess_ns =
@@ -147,4 +142,11 @@ struct evidence_verdict evidence_weigh(const struct evidence *e)
 	if (are_alike(set, most))
 		return by_authority(EVIDENCE_WORD, allowed_by(set, most));
 	return by_clocks(e);
+}
+
+bool evidence_backs(const struct evidence_verdict *verdict, int64_t date_ns)
+{
+	return evidence_is_date(date_ns) &&
+	       verdict->date.low_ns >= date_ns - EVIDENCE_FAR_NS &&
+	       verdict->date.high_ns <= units_add_sat(date_ns, EVIDENCE_FAR_NS);
 }

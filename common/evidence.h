@@ -2,12 +2,11 @@
  * the kinds of evidence are:
  *
  *	UTC, or the administrator's word
- *	the majority of the hosts' clocks
- *	one host's clock
+ *	the clocks of a majority of all hosts
  *
- * Weaker evidence never overrules stronger. A clock that nobody has set since
- * boot never moves the date before the latest time that the cluster is known to
- * have reached.
+ * A date without such evidence is a guess. Weaker evidence never overrules
+ * stronger. A clock that nobody has set since boot never moves the date before
+ * the latest time that the cluster is known to have reached.
  *
  * evidence_weigh() makes this decision for file time, for the time that the
  * nodes agree on, and for the steering of the host's clock. See "The date" in
@@ -58,12 +57,10 @@ enum evidence_worth {
 	EVIDENCE_UNDONE = 6,
 };
 
+/* Packets hold these numbers. */
 enum evidence_rank {
-	EVIDENCE_NONE, /* too few clocks have a usable date */
-	/* Only a minority of the hosts' clocks has a usable date; the others
-	 * have lost theirs. */
-	EVIDENCE_HOST,
-	EVIDENCE_MAJORITY, /* a majority of all hosts' clocks */
+	EVIDENCE_NONE = 0,     /* too few clocks have a usable date */
+	EVIDENCE_MAJORITY = 2, /* a majority of all hosts' clocks */
 	/* An administrator has given the date: by `raftfs clock set`, or by
 	 * setting most clocks to the same date. */
 	EVIDENCE_WORD,
@@ -111,6 +108,10 @@ struct evidence_verdict {
 };
 
 struct evidence_verdict evidence_weigh(const struct evidence *evidence);
+
+/* Returns true if the evidence leaves no doubt that date_ns is the date, apart
+ * from drift. Otherwise that date is a guess. */
+bool evidence_backs(const struct evidence_verdict *verdict, int64_t date_ns);
 
 /* Returns true if the host has answered, but its clock shows no usable date. */
 bool evidence_is_lost(const struct evidence_clock *clock, int64_t past_ns);

@@ -35,9 +35,8 @@ struct filetime filetime_advance(struct filetime time, int64_t elapsed_ns)
 	return time;
 }
 
-/* At a cold start the stamps jump to the wall clock. A positive shift would
- * then count twice, so the gap between the stamps uses it up. If there was no
- * jump, file time is late until the new leader steps it forward. */
+/* In logs of earlier releases, the stamps jump to the wall clock at a cold
+ * start. A positive shift would then count twice, so the gap uses it up. */
 struct filetime filetime_enter_epoch(struct filetime time, int64_t elapsed_ns)
 {
 	int64_t used_ns = elapsed_ns - 1;

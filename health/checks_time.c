@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "health/checks.h"
 #include "common/output/show.h"
@@ -237,6 +238,25 @@ static bool lacks_only_dead_nodes(const struct findings *found,
 	       (node->reported && agreeing == 2);
 }
 
+/* The first node whose date is a guess; NULL if there is none, or if another
+ * node has evidence for the date, which it is about to pass on. */
+static const struct collect_node *find_guess(const struct findings *found)
+{
+	const struct collect_node *first = NULL;
+
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__TimesyncStatus *clock =
+			collect_clock(node);
+
+		if (clock != NULL && clock->date_is_guess && first == NULL)
+			first = node;
+		if (clock != NULL && strcmp(clock->quality, "SYNCED") == 0)
+			return NULL;
+	}
+	return first;
+}
+
 void checks_clock_quality(struct findings *found,
 			  const struct collect_node *node)
 {
@@ -251,6 +271,7 @@ void checks_clock_quality(struct findings *found,
 	     findings_has_no_log(collect_raft(node))))
 		return;
 	if (blames_references(found, node, clock) ||
+	    (clock->date_is_guess && find_guess(found) != NULL) ||
 	    (strcmp(clock->quality, "HOLDOVER") == 0 &&
 	     lacks_only_dead_nodes(found, node)))
 		return;
@@ -390,12 +411,37 @@ static void report_majority(struct findings *found,
 	    name, (double)-wrong_by_ns(node) / 1e9);
 }
 
+static void report_guess(struct findings *found,
+			 const DistributedFs__TimesyncStatus *clock)
+{
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_DATE_GUESSED, "");
+	const time_t date_sec = clock->cluster_ns / NS_PER_SEC;
+	char date[32] = "";
+	struct tm tm;
+
+	if (gmtime_r(&date_sec, &tm) != NULL)
+		strftime(date, sizeof(date), "%F %R UTC", &tm);
+	SAY(fault->fault,
+	    "the date, %s, is a guess: there is no UTC, and no majority of "
+	    "the nodes' clocks shows it",
+	    date);
+	SAY(fault->next,
+	    "on a node whose clock is right: raftfs clock set now; or on any: "
+	    "raftfs clock set TIME");
+}
+
 void checks_file_time(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	const struct collect_node *majority = find_majority(found);
+	const struct collect_node *guess = find_guess(found);
 	struct verdict_fault *fault;
 
+	if (node == guess)
+		report_guess(found, collect_clock(node));
+	if (guess != NULL)
+		return;
 	if (node == majority)
 		report_majority(found, node);
 	/* Only the leader's storaged reports file time. */
@@ -442,7 +488,8 @@ void checks_host_clock(struct findings *found, const struct collect_node *node)
 	char distance[VERDICT_TEXT_MAX];
 	struct verdict_fault *fault;
 
-	if (ahead_ns == 0 && !is_not_kept(clock))
+	/* No host is set to a guess, also not by hand. */
+	if ((ahead_ns == 0 && !is_not_kept(clock)) || clock->date_is_guess)
 		return;
 	fault = findings_add(found, FAULT_HOST_CLOCK, name);
 	say_distance(distance, ahead_ns, "cluster time");

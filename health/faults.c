@@ -131,6 +131,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(FILE_TIME_WRONG, WARNING,
 	     "programs such as make misjudge the age of files; data and leases "
 	     "are not affected"),
+	KIND(DATE_GUESSED, WARNING,
+	     "files may get a wrong date; no host's clock is set, and NTP "
+	     "clients get no time"),
 	KIND(HOST_CLOCK, WARNING,
 	     "programs on that host may read a wrong time"),
 	KIND(OBJECTS_FORKED, NOTICE,

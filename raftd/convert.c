@@ -81,7 +81,7 @@ static void convert_time(const struct raft_time *time,
 	to->time_epoch = time->epoch;
 	to->time_low_ns = time->low_ns;
 	to->time_high_ns = time->high_ns;
-	to->time_guess_ns = time->guess_ns;
+	to->time_by_wall_ns = time->by_wall_ns;
 }
 
 static struct raft_time parse_time(const DistributedFs__RaftMessage *in)
@@ -94,7 +94,7 @@ static struct raft_time parse_time(const DistributedFs__RaftMessage *in)
 		.epoch = in->time_epoch,
 		.low_ns = in->time_low_ns,
 		.high_ns = in->time_high_ns,
-		.guess_ns = in->time_guess_ns,
+		.by_wall_ns = in->time_by_wall_ns,
 	};
 }
 

@@ -104,7 +104,7 @@ static void note_result(struct work *work)
 	file->writing = false;
 	if (file->error != 0 && !file->complained)
 		log_warn("cannot write %s: %s; after a restart, cluster time "
-			 "comes from other nodes or the wall clock",
+			 "comes from other nodes or the log",
 			 file->path, strerror(file->error));
 	file->complained = file->error != 0;
 }

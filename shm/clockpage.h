@@ -146,6 +146,8 @@ struct clock_date {
 	/* Raw time at which somebody last set the wall clock; 0 if nobody has
 	 * in this boot. */
 	int64_t set_raw_ns;
+	/* True while the cluster's date has no evidence. */
+	bool is_guess;
 };
 
 /* A copy of the published clock, for readers. */
@@ -275,6 +277,7 @@ struct clockpage {
 	_Atomic uint64_t pause_cycles;
 	_Atomic int64_t pause_raw_ns;
 	_Atomic uint32_t pause_khz;
+	_Atomic uint32_t date_is_guess;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 448, "seven cache lines");

@@ -367,6 +367,7 @@ enum rfs_err control_answer_status(void *ctx,
 		     &answer.status);
 	tiers_status(daemon->tiers, &answer.status);
 	fill_host_offset(&answer.status, shown_clock(&daemon->shown));
+	answer.status.date_is_guess = shown_is_guess(&daemon->shown);
 	reply->timesync = &answer.status;
 	reply->activity = activity_begin();
 	reply->activity->exchange_rtt =

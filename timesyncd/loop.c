@@ -108,10 +108,14 @@ static const struct timesync_clock *host_shown_utc(void *ctx)
 static const struct timesync_clock *host_ntp_clock(void *ctx)
 {
 	struct daemon *daemon = ctx;
+	const bool refuses = daemon->steer.on && daemon->steer.sysclock.too_far;
+	/* In place of UTC, a clock is served only if it has had evidence. */
+	const bool is_guess = refuses && daemon->shown.aim.kind == AIM_UTC &&
+			      daemon->shown.date.record.worth < EVIDENCE_STEERED;
 	const struct aim_server server = {
 		.wall_offset_ns = clock_wall_ns() - clock_raw_ns(),
-		.refuses = daemon->steer.on && daemon->steer.sysclock.too_far,
-		.local = daemon->config.time_sync.serve_local,
+		.refuses = refuses,
+		.local = daemon->config.time_sync.serve_local && !is_guess,
 	};
 
 	daemon->served = aim_served(&daemon->shown.aim, &daemon->shown.fallback,

@@ -11,10 +11,8 @@
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
-/* When no node knows cluster time, a new leader takes the median of the voters'
- * guesses from their wall clocks. Those guesses are a little old when they
- * arrive. So the leader uses its own guess if that is ahead of the median by at
- * most this much. */
+/* The voters' wall clocks are a little old when their votes arrive. So a new
+ * leader uses its own if that is ahead of theirs by at most this much. */
 #define WALL_AGREES_NS NS_PER_SEC
 
 static int64_t steady_ns(const struct raft *raft)
@@ -84,12 +82,9 @@ static int64_t wall_lead_ns(const struct raft *raft)
 								   : 0;
 }
 
-/* Guesses the internal time that leaders stamp on entries, for a start after
- * all nodes were down. The guess is the wall clock plus the last known
- * difference between the two. So the internal time advances as much as the wall
- * clock did meanwhile. Times of files are the internal time plus a stored
- * offset, and that offset stays right. */
-static int64_t guess_ns(const struct raft *raft)
+/* Returns what the timeline would show if it had run on with this node's wall
+ * clock: that clock plus the last known difference between the two. */
+static int64_t by_wall_ns(const struct raft *raft)
 {
 	int64_t lead_ns = wall_lead_ns(raft);
 
@@ -203,7 +198,7 @@ static void begin_question(struct raft *raft)
 void present_begin_campaign(struct raft *raft)
 {
 	begin_question(raft);
-	raft->present.wall_count = 0;
+	raft->present.least_wall_ns = INT64_MAX;
 }
 
 void present_ask(struct raft *raft, struct raft_message *m)
@@ -230,7 +225,7 @@ void present_answer_candidate(const struct raft *raft,
 	reply->time.epoch = known.epoch;
 	reply->time.low_ns = known.time.low_ns;
 	reply->time.high_ns = known.time.high_ns;
-	reply->time.guess_ns = guess_ns(raft);
+	reply->time.by_wall_ns = by_wall_ns(raft);
 }
 
 void present_answer_follower(struct raft *raft, struct raft_message *append)
@@ -304,13 +299,13 @@ static struct raft_reckoning read_answer(const struct raft *raft,
 void present_hear_voter(struct raft *raft, const struct raft_message *m)
 {
 	struct present *present = &raft->present;
-	struct raft_reckoning guess = at_least(0, m->time.guess_ns);
+	struct raft_reckoning told = at_least(0, m->time.by_wall_ns);
 
 	learn(raft, read_answer(raft, m));
-	if (m->time.guess_ns > 0 && reckoning_makes_sense(&guess) &&
-	    present->wall_count < RAFT_NODES_MAX - 1)
-		present->wall_ns[present->wall_count++] =
-			m->time.guess_ns - steady_ns(raft);
+	if (m->time.by_wall_ns > 0 && reckoning_makes_sense(&told))
+		present->least_wall_ns =
+			MIN(present->least_wall_ns,
+			    m->time.by_wall_ns - steady_ns(raft));
 }
 
 void present_hear_leader(struct raft *raft, const struct raft_message *m)
@@ -333,45 +328,15 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 /* ---- a new timeline ---- */
 
-/* Returns the lower median of the times that this node and its voters guessed
- * from their wall clocks. So the wall clocks of a minority cannot move time
- * ahead. A guess before floor_ns is wrong, and is left out. */
-static int64_t agreed_guess_ns(const struct raft *raft, int64_t floor_ns)
+/* Returns a time that the wall clocks of this node and of all its voters have
+ * reached. These are a majority, so no minority can move the result ahead. */
+static int64_t reached_by_wall_ns(const struct raft *raft)
 {
-	const struct present *present = &raft->present;
-	int64_t sorted[RAFT_NODES_MAX] = {0};
-	int64_t own_ns = guess_ns(raft), median_ns;
-	uint32_t count = 0;
+	const int64_t own_ns = by_wall_ns(raft);
+	const int64_t least_ns =
+		units_add_sat(raft->present.least_wall_ns, steady_ns(raft));
 
-	for (uint32_t i = 0; i <= present->wall_count; i++) {
-		int64_t ns = i < present->wall_count
-				     ? present->wall_ns[i] + steady_ns(raft)
-				     : own_ns;
-		uint32_t at = count;
-
-		if (ns < floor_ns)
-			continue;
-		for (count++; at > 0 && sorted[at - 1] > ns; at--)
-			sorted[at] = sorted[at - 1];
-		sorted[at] = ns;
-	}
-	if (count == 0)
-		return floor_ns;
-	median_ns = sorted[(count - 1) / 2];
-	if (own_ns > median_ns && own_ns - median_ns <= WALL_AGREES_NS)
-		return own_ns;
-	return median_ns;
-}
-
-/* Returns the time at which a new cluster's clock starts. No earlier time
- * restricts it, so if no voter knows the date, any time will do. */
-static int64_t first_start_ns(const struct raft *raft)
-{
-	const int64_t agreed_ns = agreed_guess_ns(raft, EVIDENCE_LEAST_NS);
-
-	return raft->now.utc_ns == 0 && agreed_ns > EVIDENCE_LEAST_NS
-		       ? agreed_ns
-		       : wall_ns(raft);
+	return own_ns - WALL_AGREES_NS <= least_ns ? own_ns : least_ns;
 }
 
 int64_t present_start_ns(struct raft *raft)
@@ -379,18 +344,17 @@ int64_t present_start_ns(struct raft *raft)
 	struct raft_reckoning known = known_now(raft);
 	int64_t start_ns = known.time.high_ns;
 
-	raft->present.guessed_ns = 0;
-	if (known.trust == RAFT_TRUST_NONE) {
-		raft->present.guessed_ns = first_start_ns(raft);
-		return raft->present.guessed_ns;
+	raft->present.downtime_ns = 0;
+	if (known.trust == RAFT_TRUST_NONE)
+		return raft->now.utc_ns != 0 ? raft->now.utc_ns
+					     : reached_by_wall_ns(raft);
+	if (!reckoning_is_bounded(&known) && raft->votes_cold) {
+		raft->present.downtime_ns =
+			MAX(reached_by_wall_ns(raft), start_ns) - start_ns;
+		raft_story(raft, "cold start: time goes on from the last time "
+				 "that was stored");
 	}
-	if (reckoning_is_bounded(&known) || !raft->votes_cold)
-		return start_ns;
-	raft->present.guessed_ns = agreed_guess_ns(raft, start_ns) - start_ns;
-	if (raft->present.guessed_ns > 0)
-		raft_story(raft,
-			   "cold start: time goes on from the wall clock");
-	return start_ns + raft->present.guessed_ns;
+	return start_ns;
 }
 
 void present_carry(struct raft *raft)

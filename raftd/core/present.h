@@ -34,16 +34,11 @@ struct present {
 	bool answered;
 	bool disrupted; /* this node's clock was disrupted since it asked */
 
-	/* The voters' guesses of the cluster time in this election, each from
-	 * the voter's wall clock. Each guess is stored as an offset from our
-	 * steady clock (raw time plus suspended time), so that it stays valid
-	 * as time passes. */
-	int64_t wall_ns[RAFT_NODES_MAX];
-	uint32_t wall_count;
-	/* On a leader that was elected after all nodes were down: the downtime
-	 * that it has added to cluster time. It has estimated that downtime
-	 * from the voters' wall clocks. */
-	int64_t guessed_ns;
+	/* The earliest raft_time.by_wall_ns of the voters in this election. It
+	 * is stored as an offset from our steady clock (raw time plus suspended
+	 * time), so that it stays valid as time passes. */
+	int64_t least_wall_ns;
+	int64_t downtime_ns; /* for raft_view.downtime_ns */
 	/* On the leader: true once a quorum knows an interval for this leader's
 	 * time. Only then may readers see that time (I14). */
 	bool shown;

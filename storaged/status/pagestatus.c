@@ -87,6 +87,7 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 	if (!runtime_read_clock(rt, &sample))
 		return NULL;
 	const bool has_rival = sample.has_rival;
+	const bool is_guess = sample.date.is_guess;
 
 	sample = clock_sample_second(&sample);
 	now = clock_sample_at(&sample, clock_raw_ns());
@@ -99,6 +100,7 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 	distributed_fs__timesync_status__init(&timesync);
 	timesync.node = (char *)rt->config->self;
 	timesync.quality = (char *)qualities[sample.quality];
+	timesync.date_is_guess = is_guess;
 	if (now.low_ns <= now.high_ns)
 		fill_time(rt, now);
 	if (has_rival)

@@ -13,20 +13,27 @@ MUTANTS = {
     # Weaker evidence never overrules stronger.
     'date-clocks-over-utc': (WALLVOTE, 'if (evidence_is_date(utc_ns))', 'if (false)'),
     'date-clocks-over-word': (WALLSTEER, 'round->verdict.is_held ||', ''),
-    'date-clocks-over-mesh-word': (MESHDATE, 'MAX(d->rank, EVIDENCE_HOST)',
-                                   'MIN(MAX(d->rank, EVIDENCE_HOST), EVIDENCE_MAJORITY)'),
+    'date-clocks-over-mesh-word': (MESHDATE, 'MAX(d->rank, EVIDENCE_MAJORITY)', 'EVIDENCE_MAJORITY'),
     'date-settings-no-word': (EVIDENCE, 'if (are_alike(set, most))', 'if (false)'),
     'date-one-setting-is-word': (EVIDENCE, 'if (are_alike(set, most)) return by_authority(EVIDENCE_WORD, allowed_by(set, most));',
                                  'if (are_alike(set, 1)) return by_authority(EVIDENCE_WORD, allowed_by(set, 1));'),
-    'date-one-clock-wins': (EVIDENCE, 'size >= most ? most : able / 2 + 1', '1'),
-    'date-one-clock-unheard': (EVIDENCE, 'able -= evidence_is_lost(&e->clocks[i], e->past_ns);', ';'),
-    'date-tie-yields': (STANDING, '? for_date : for_absent;', '? for_date : at_once;'),
+    'date-one-clock-wins': (EVIDENCE, '.date = allowed_by(all, most),', '.date = allowed_by(all, 1),'),
+    # No host is set to a guess, and nobody serves it as synchronised.
+    'date-guess-is-backed': (EVIDENCE, 'verdict->date.high_ns <= units_add_sat(date_ns, EVIDENCE_FAR_NS)', 'true'),
+    'date-guess-steers': (STANDING, 'aim->wait = for_date;', ''),
+    'date-guess-served': ('timesyncd/core/aim.c', 'if (aim->is_guess ||', 'if (false ||'),
+    'date-guess-synced': ('timesyncd/output/shown.c', 'fallback_doubt(&shown->fallback);', ';'),
+    'date-guess-untold': (STANDING, '== STANDING_GUESS ? GUESS : 0', '== STANDING_GUESS ? 0 : 0'),
+    'date-evidence-untold': (STANDING, 's->stance |= CONFIRMED;', ';'),
+    'date-evidence-outlives-jump': (STANDING, 's->confirmed &= aim->line.offset_ns > s->line.offset_ns;', ''),
     # A clock that has merely booted is no evidence against the past.
-    'date-files-have-no-past': (WALLVOTE, 'MIN(round->past_shift_ns, c->shift_ns)', '-round->ts_ns'),
+    'date-files-have-no-past': (WALLVOTE, 'units_add_sat(round->ts_ns, c->shift_ns)', '0'),
     'date-booted-is-kept': (EVIDENCE, 'c->worth == EVIDENCE_BOOTED &&', 'false &&'),
     'date-kept-is-booted': (EVIDENCE, 'if (allowed_by(kept, most).high_ns < e->past_ns)', 'if (false)'),
     'date-setting-unseen': (HOSTDATE, 'r->worth = EVIDENCE_SET;', ''),
-    # A cold start gains what the clocks have counted, and a majority can correct it.
+    # The log does not age while the power is off, but a date that was set gains what the clocks have counted.
+    'date-downtime-ages': (PRESENT, 'return start_ns;', 'return start_ns + raft->present.downtime_ns;'),
+    'date-downtime-lost': (WALLSTEER, 'return downtime_ns > 0 &&', 'return false &&'),
     'date-long-lead-lost': (PRESENT, 'lead_ns < INT64_MAX / 2', 'lead_ns < 3600 * NS_PER_SEC'),
     'date-lead-of-wrong-clock': (PRESENT, '> EVIDENCE_SAME_NS', '> INT64_MAX / 2'),
     'date-word-held-long': ('storaged/time/wallclocks.c', 'clocks->steps != now.time.line.steps', 'false'),
@@ -40,7 +47,7 @@ MUTANTS = {
     # A mesh begins at the median, and late hosts correct it.
     'date-mesh-first-clock': (MESHDATE, 'is_valid(guess_ns) ? guess_ns : wall_ns', 'wall_ns'),
     'date-mesh-never-moves': ('timesyncd/core/carrier.c', 'by == EVIDENCE_NONE ||', 'by != EVIDENCE_WORD ||'),
-    'date-mesh-closes-early': (MESHDATE, 'agreeing > d->count / 2 ||', 'agreeing > 0 ||'),
+    'date-mesh-closes-early': (MESHDATE, 'return evidence_backs(&verdict, now_ns);', 'return verdict.guess_ns != 0;'),
     # No source is believed with a date long before this release.
     'date-1970': ('timesyncd/references/references.c', 'if (!evidence_is_date(ntp_unix_ns(answer->transmit)))',
                   'if (false)'),
@@ -51,5 +58,6 @@ MUTANTS = {
 }
 
 ASKED = dict.fromkeys(MUTANTS, 'sim/clock/policy_test')
-# The vote on file time hides their harm within seconds.
+ASKED.update(dict.fromkeys(['date-evidence-untold', 'date-evidence-outlives-jump'], 'timesyncd/core/standing_test'))
+# Only a date that was set shows their harm.
 ASKED.update(dict.fromkeys(['date-long-lead-lost', 'date-lead-of-wrong-clock'], 'raftd/present_test'))

@@ -249,7 +249,7 @@ static bool is_overtaken(const struct timeline_checks *t,
 }
 
 static void check_lead(struct world *world, const struct node *node,
-		       uint64_t term, bool cold)
+		       uint64_t term)
 {
 	const struct timeline_checks *t = world->timeline;
 	const struct time_host *time = &node->time;
@@ -263,12 +263,11 @@ static void check_lead(struct world *world, const struct node *node,
 			before = i;
 	if (before == 0 || view->last_index == 1)
 		return;
-	if (lead_ns > 2 * world->now_ns + t->leaps_ns + NS_PER_SEC && !cold)
-		world_violate(
-			world, node->id, "cold-start",
-			"the wall clock moved a living timeline by %" PRId64
-			" ns",
-			lead_ns);
+	if (lead_ns > 2 * world->now_ns + t->leaps_ns + NS_PER_SEC)
+		world_violate(world, node->id, "cold-start",
+			      "the wall clock moved the timeline by %" PRId64
+			      " ns",
+			      lead_ns);
 	if (time->timed_epoch != before || t->leaps_ns != 0 ||
 	    time->timed.disruptions != view->lease_disruptions ||
 	    time->timed.slept_ns != view->lease_slept_ns)
@@ -311,7 +310,7 @@ void timeline_open(struct world *world, struct node *node, bool cold)
 		world_cover(world, COVER_TIME_EXTERNAL);
 	if (!world->clock_rule_broken) {
 		check_made_up(world, node, term);
-		check_lead(world, node, term, cold);
+		check_lead(world, node, term);
 	}
 	epoch->leader = node;
 	epoch->ahead_ns = host->view.epoch_ts_ns -

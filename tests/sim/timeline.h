@@ -10,8 +10,7 @@
  *		   exchange allows; if an older timeline or a voter's odd clock
  *		   has run ahead, by no more than a voter's own lead and the
  *		   time that its answer took
- *  cold-start     only a quorum that has met no leader since it started can
- *		   move time by its wall clocks
+ *  cold-start     no wall clock moves the timeline, also after a reboot of all
  *
  * An old timeline may still be read after a later one began. It may then run
  * ahead of the later one, at a rate of up to rho.

@@ -342,8 +342,9 @@ struct timesync_clock aim_served(const struct aim *aim,
 	struct timesync_clock utc = aim->utc;
 	const int64_t raw_ns = MAX(utc.asof_ns, aim->line.asof_ns);
 
-	if (aim->kind != AIM_NONE &&
-	    !evidence_is_date(aim->line.asof_ns + aim->line.offset_ns))
+	if (aim->is_guess ||
+	    (aim->kind != AIM_NONE &&
+	     !evidence_is_date(aim->line.asof_ns + aim->line.offset_ns)))
 		return unsynced;
 	if (aim->kind == AIM_UTC && server->refuses)
 		return server->local ? stand_in(aim, &wall, wall.offset_ns)

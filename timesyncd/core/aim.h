@@ -38,8 +38,10 @@ struct aim {
 	enum aim_kind kind;
 	struct timesync_clock line;
 	/* True if `line` has a proven error bound. False if `line` is only a
-	 * substitute for UTC, after the external references were lost. */
+	 * guess, or a substitute for UTC after the references were lost. */
 	bool proven;
+	/* True if the date has no evidence. standing_update() sets it. */
+	bool is_guess;
 	/* With AIM_CLUSTER: true if the time comes from another raftfs cluster,
 	 * which is our NTP server but has no UTC (layers.h). */
 	bool foreign;

@@ -152,6 +152,11 @@ const struct timesync_clock *fallback_show(struct fallback *f,
 	return &f->shown;
 }
 
+void fallback_doubt(struct fallback *f)
+{
+	cap_quality(&f->shown);
+}
+
 struct timesync_clock fallback_served(const struct fallback *f,
 				      const struct timesync_clock *timeline,
 				      const struct timesync_clock *utc)

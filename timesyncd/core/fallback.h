@@ -65,6 +65,9 @@ const struct timesync_clock *fallback_show(struct fallback *fallback,
 					   const struct timesync_clock *utc,
 					   bool stepping, int64_t raw_ns);
 
+/* Keeps the clock of the last fallback_show() from being SYNCED. */
+void fallback_doubt(struct fallback *fallback);
+
 /* Returns the clock to send to followers, the hosts that keep cluster time but
  * are no nodes. That is `utc` while users read it, and otherwise `timeline`,
  * the leader's time scale. A follower measures only one clock. */

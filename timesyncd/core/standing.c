@@ -13,13 +13,16 @@
 #define LATER	    (1u << 15)
 #define EARLIER	    (1u << 16)
 #define WORTH_SHIFT 17 /* three bits: enum evidence_worth plus 1 */
-/* The node has lost its references, but its last estimate of UTC agrees with
- * the cluster's time. */
+/* The node's estimate of UTC agrees with the cluster's own time. */
 #define HOLDS_UTC (1u << 20)
+/* With LATER or EARLIER: the difference is at most EVIDENCE_FAR_NS. */
+#define NEAR (1u << 21)
+/* The node has seen evidence for the cluster's date. */
+#define CONFIRMED (1u << 22)
 /* The bits that are sent to followers. */
-#define GRADE_SHIFT 20 /* two bits: enum standing_grade */
-#define MOVED	    (1u << 22)
-#define UNSERVED    (1u << 23)
+#define GUESS	 (3u << 20) /* either bit */
+#define MOVED	 (1u << 22)
+#define UNSERVED (1u << 23)
 
 /* The cluster's time may deviate from its extrapolated value at this rate. A
  * larger deviation means a jump, or a bad oscillator. */
@@ -28,13 +31,13 @@
 static const struct aim_wait at_once = {0};
 static const struct aim_wait for_peers = {
 	STANDING_BRIEF_NS, "it waits for the votes of the other clocks"};
-static const struct aim_wait for_absent = {
+static const struct aim_wait for_move = {
 	STANDING_PATIENCE_NS,
-	"it may be right, and no majority of the nodes' clocks says otherwise"};
+	"most of the nodes' clocks differ so, and the cluster's time is to "
+	"follow them"};
 static const struct aim_wait for_date = {
-	AIM_FOR_EVER,
-	"the nodes have lost their date, or their clocks are tied; run on one: "
-	"raftfs clock set TIME"};
+	AIM_FOR_EVER, "the cluster's date is a guess; if no further node can "
+		      "be started, run on one: raftfs clock set TIME"};
 static const struct aim_wait for_service = {
 	AIM_FOR_EVER, "its sources would not serve their time by NTP; see "
 		      "raftfs clock there"};
@@ -51,13 +54,13 @@ static bool is_own_time(const struct aim *aim)
  * the cluster's time. */
 static uint32_t stance_of(enum evidence_worth worth, int64_t own_ns)
 {
-	const uint32_t side = own_ns > EVIDENCE_SAME_NS	   ? LATER
-			      : own_ns < -EVIDENCE_SAME_NS ? EARLIER
-							   : 0;
+	const uint32_t stance = (worth + 1u) << WORTH_SHIFT;
 
-	return (worth + 1u) << WORTH_SHIFT |
-	       (worth == EVIDENCE_STEERED || worth < EVIDENCE_BOOTED ? 0
-								     : side);
+	if (worth == EVIDENCE_STEERED || worth < EVIDENCE_BOOTED ||
+	    llabs(own_ns) <= EVIDENCE_SAME_NS)
+		return stance;
+	return stance | (own_ns > 0 ? LATER : EARLIER) |
+	       (llabs(own_ns) <= EVIDENCE_FAR_NS ? NEAR : 0);
 }
 
 bool standing_is_told(uint32_t hears)
@@ -68,25 +71,25 @@ bool standing_is_told(uint32_t hears)
 static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
 {
 	const uint32_t told = stance >> WORTH_SHIFT & 7;
-	struct evidence_clock clock = {evidence_worth_of(told - 1),
-				       {time_ns, time_ns}};
+	struct interval off = {0, 0};
 
-	if (stance & LATER)
-		clock.date = (struct interval){time_ns + 2 * EVIDENCE_SAME_NS,
-					       INT64_MAX};
-	else if (stance & EARLIER)
-		clock.date = (struct interval){INT64_MIN + 1,
-					       time_ns - 2 * EVIDENCE_SAME_NS};
-	return clock;
+	if (stance & (LATER | EARLIER))
+		off = stance & NEAR
+			      ? (struct interval){EVIDENCE_SAME_NS,
+						  EVIDENCE_FAR_NS -
+							  EVIDENCE_SAME_NS}
+			      : (struct interval){2 * EVIDENCE_FAR_NS,
+						  INT64_MAX};
+	if (stance & EARLIER)
+		off = (struct interval){-off.high_ns, -off.low_ns};
+	return (struct evidence_clock){evidence_worth_of(told - 1),
+				       {units_add_sat(time_ns, off.low_ns),
+					units_add_sat(time_ns, off.high_ns)}};
 }
 
 struct poll {
 	struct evidence_verdict verdict;
-	/* True if some node's wall clock knows the date and agrees with the
-	 * cluster's time. */
-	bool supported;
-	bool lost;     /* Some clock has lost its date. */
-	bool complete; /* no node is absent */
+	bool vouched; /* a peer has seen evidence for the cluster's date */
 };
 
 /* Polls the wall clocks of this node and of its peers, to judge whether the
@@ -118,139 +121,116 @@ static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 		clocks[e.count++] = clock_of(peer->stance, time_ns);
 		if (peer->stance & HOLDS_UTC)
 			e.utc = &time;
+		poll.vouched |= peer->stance & CONFIRMED;
 	}
-	for (uint32_t i = 0; i < e.count; i++) {
-		poll.lost |= clocks[i].worth == EVIDENCE_LOST;
-		poll.supported |= clocks[i].worth >= EVIDENCE_BOOTED &&
-				  interval_contains(clocks[i].date, time_ns);
-	}
-	poll.complete = e.count == e.host_count;
 	poll.verdict = evidence_weigh(&e);
 	return poll;
 }
 
-static void grade_node(struct standing *s, const struct poll *poll,
-		       int64_t time_ns, const struct standing_facts *facts)
+/* A date that has had evidence keeps it when nodes go away. After a cold start
+ * most clocks are later, and confirm nothing until the date has followed. */
+static bool is_confirmed(const struct standing *s, const struct poll *poll,
+			 int64_t time_ns, const struct standing_facts *facts)
 {
 	const struct interval date = poll->verdict.date;
-	const bool is_narrow = date.low_ns >= time_ns - EVIDENCE_SAME_NS &&
-			       date.high_ns <= time_ns + EVIDENCE_SAME_NS;
-	/* Standalone nodes confirm their common date once all hosts have voted
-	 * on it. facts->open says that the date is not confirmed. If that is
-	 * still so after all have voted, the vote is a tie. */
-	const bool is_tied = facts->open && poll->complete && !is_narrow &&
-			     interval_contains(date, time_ns);
 
-	if (facts->abstains || facts->word == SHIFTLINE_WORD_HELD ||
-	    (facts->meshed && !facts->open) || is_narrow)
-		s->confirmed = true;
-	else if (!interval_contains(date, time_ns))
-		s->confirmed = false;
-	if (s->confirmed && !facts->open)
-		s->grade = STANDING_BACKED;
-	else if (is_tied)
-		s->grade = STANDING_DATELESS;
-	else
-		s->grade = poll->lost && !poll->supported ? STANDING_DATELESS
-							  : STANDING_OPEN;
+	if (!evidence_is_date(time_ns))
+		return false;
+	if (facts->meshed)
+		return !facts->open;
+	if (facts->abstains || facts->word == SHIFTLINE_WORD_HELD)
+		return true;
+	if (date.low_ns > time_ns + EVIDENCE_FAR_NS)
+		return false;
+	return s->confirmed || poll->vouched ||
+	       (evidence_backs(&poll->verdict, time_ns) &&
+		date.low_ns <= time_ns);
 }
 
-static struct aim_wait weigh_node(struct standing *s, const struct timesync *t,
-				  struct evidence_clock own, int64_t time_ns,
-				  const struct standing_facts *facts)
+/* Returns how long this node's clock `own` stays as it is, if it differs from a
+ * confirmed date. `most` is the date by the clocks of most nodes. */
+static struct aim_wait wait_of_node(struct interval most,
+				    struct evidence_clock own, int64_t time_ns,
+				    const struct standing_facts *facts)
 {
-	const int64_t own_ns = own.date.low_ns;
-	const bool is_near = llabs(own_ns - time_ns) <= EVIDENCE_FAR_NS;
+	const bool may_move =
+		!facts->meshed && facts->word != SHIFTLINE_WORD_HELD;
+
+	if (own.worth == EVIDENCE_ABSENT || own.worth == EVIDENCE_STEERED ||
+	    own.worth == EVIDENCE_UNDONE || evidence_is_lost(&own, time_ns))
+		return at_once;
+	if (may_move && !interval_contains(most, time_ns))
+		return for_move;
+	/* Other clocks may be set too, or may side with one that is ahead. */
+	return own.worth == EVIDENCE_SET || MIN(own.date.low_ns, most.high_ns) >
+						    time_ns + EVIDENCE_SAME_NS
+		       ? for_peers
+		       : at_once;
+}
+
+static void weigh_node(struct standing *s, struct aim *aim,
+		       const struct timesync *t, struct evidence_clock own,
+		       int64_t time_ns, const struct standing_facts *facts)
+{
 	const struct poll poll =
 		poll_nodes(t, s->stance, time_ns, facts->past_ns);
 
-	s->confirmed |= own.worth == EVIDENCE_STEERED;
-	grade_node(s, &poll, time_ns, facts);
-	if (own.worth < EVIDENCE_BOOTED || own.worth == EVIDENCE_STEERED ||
-	    own.worth == EVIDENCE_UNDONE)
-		return at_once;
-	if (s->grade == STANDING_BACKED)
-		return own.worth == EVIDENCE_SET ? for_peers : at_once;
-	if (own_ns < poll.verdict.floor_ns)
-		return for_peers;
-	/* Most wall clocks disagree with the cluster's time, so the cluster's
-	 * time is expected to move to them. Do not correct this host's clock
-	 * meanwhile. The wait has a limit if this clock is within
-	 * EVIDENCE_FAR_NS of the cluster's time. A cluster with an external
-	 * reference would not move for so small a difference. */
-	if (!interval_contains(poll.verdict.date, time_ns))
-		return (struct aim_wait){
-			is_near ? STANDING_PATIENCE_NS : AIM_FOR_EVER,
-			"most of the nodes' clocks differ so, and the "
-			"cluster's time is to follow them"};
-	if (is_near)
-		return for_peers;
-	return s->grade == STANDING_DATELESS ? for_date : for_absent;
+	s->confirmed |= own.worth == EVIDENCE_STEERED &&
+			llabs(own.date.low_ns - time_ns) <= EVIDENCE_SAME_NS;
+	s->confirmed = is_confirmed(s, &poll, time_ns, facts);
+	s->grade = s->confirmed ? STANDING_BACKED : STANDING_GUESS;
+	if (s->confirmed && !facts->is_old)
+		s->stance |= CONFIRMED;
+	aim->wait = wait_of_node(poll.verdict.date, own, time_ns, facts);
 }
 
-/* Returns the stance (vote on the date) of a node that has lost its references.
- * If the node's last UTC agrees with the cluster's own time, the stance says so
- * with HOLDS_UTC. Otherwise the node casts no vote. */
-static uint32_t stance_in_holdover(uint32_t stance, struct interval own_time,
-				   int64_t utc_ns)
+/* A node that follows UTC has no doubt about the date. It tells its peers
+ * whether the cluster's own time has that date, and otherwise casts no vote. */
+static void weigh_by_utc(struct standing *s, struct interval own_time,
+			 int64_t utc_ns)
 {
-	if (interval_is_empty(own_time))
-		return stance;
-	return interval_contains(interval_widen(own_time, EVIDENCE_FAR_NS),
-				 utc_ns)
-		       ? stance | HOLDS_UTC
-		       : stance_of(EVIDENCE_ABSENT, 0);
+	s->grade = STANDING_BACKED;
+	s->confirmed =
+		!interval_is_empty(own_time) &&
+		interval_contains(interval_widen(own_time, EVIDENCE_FAR_NS),
+				  utc_ns);
+	s->stance = s->confirmed ? s->stance | HOLDS_UTC
+				 : stance_of(EVIDENCE_ABSENT, 0);
 }
 
 /* -- a follower ------------------------------------------------------------ */
 
-/* Counts the sources that agree on the time, and whose `stance` bits under
- * `mask` have a value of at least `least`. */
-static uint32_t count_sources(const struct timesync *t, uint32_t mask,
-			      uint32_t least)
+/* Counts the sources that agree on the time, and whose stance has any of
+ * `bits`. Without bits, it counts all that agree. */
+static uint32_t count_sources(const struct timesync *t, uint32_t bits)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		count += t->peers[i].truechimer &&
-			 (t->peers[i].stance & mask) >= least;
+			 (bits == 0 || (t->peers[i].stance & bits) != 0);
 	return count;
 }
 
-static bool most_sources(const struct timesync *t, uint32_t mask,
-			 uint32_t least)
+static bool most_sources(const struct timesync *t, uint32_t bits)
 {
-	return 2 * count_sources(t, mask, least) > count_sources(t, 0, 0);
+	return 2 * count_sources(t, bits) > count_sources(t, 0);
 }
 
-/* Sets s->grade, which says how certain the cluster's date is, on a host that
- * is no node. The host takes the grade that most of its agreeing sources state.
+/* Sets s->grade on a host that is no node, by what its agreeing sources state.
  * If no source agrees, as in holdover, the last grade stays. */
 static void grade_follower(struct standing *s, const struct timesync *t)
 {
-	const uint32_t count = count_sources(t, 0, 0);
+	const uint32_t count = count_sources(t, 0);
 
 	if (count == 0)
 		return;
-	s->grade = STANDING_UNSERVED;
-	if (count_sources(t, UNSERVED, UNSERVED) == count)
-		return;
-	while (!most_sources(t, 3u << GRADE_SHIFT,
-			     (uint32_t)s->grade << GRADE_SHIFT))
-		s->grade--;
-}
-
-static struct aim_wait weigh_follower(const struct standing *s,
-				      enum evidence_worth worth,
-				      int64_t ahead_ns)
-{
-	if (s->grade == STANDING_UNSERVED)
-		return for_service;
-	if (s->grade == STANDING_DATELESS)
-		return ahead_ns > EVIDENCE_FAR_NS ? for_date : at_once;
-	if (s->grade == STANDING_BACKED || worth == EVIDENCE_LOST)
-		return at_once;
-	return llabs(ahead_ns) > EVIDENCE_FAR_NS ? for_absent : for_peers;
+	if (2 * count_sources(t, GUESS) >= count)
+		s->grade = STANDING_GUESS;
+	else if (count_sources(t, UNSERVED) == count)
+		s->grade = STANDING_UNSERVED;
+	else
+		s->grade = STANDING_BACKED;
 }
 
 /* -- jumps ----------------------------------------------------------------- */
@@ -283,22 +263,24 @@ static bool is_ordered(const struct standing *s, const struct aim *aim,
 		aim->line.asof_ns - s->jumped_ns < STANDING_PATIENCE_NS;
 
 	if (facts->steps == s->steps)
-		return jumped && t->config.follows &&
-		       most_sources(t, MOVED, MOVED);
+		return jumped && t->config.follows && most_sources(t, MOVED);
 	return s->jumped_ns == aim->line.asof_ns || facts->meshed ||
 	       facts->word != SHIFTLINE_WORD_NONE;
 }
 
-/* Detects a deliberate move of the cluster's date, and counts it in
- * aim->orders. Returns true once for each move, as soon as no absent host can
- * undo the move. */
-static bool note_move(struct standing *s, struct aim *aim,
+/* Detects a jump of the cluster's time. The evidence for the old date does not
+ * hold for a new one, and a cold start loses time. A deliberate move counts in
+ * aim->orders. */
+static void note_jump(struct standing *s, struct aim *aim,
 		      const struct timesync *t,
 		      const struct standing_facts *facts)
 {
-	if (s->line.epoch != 0 && has_jumped(&s->line, &aim->line))
+	if (s->line.epoch != 0 && has_jumped(&s->line, &aim->line)) {
 		s->jumped_ns = aim->line.asof_ns;
+		s->confirmed &= aim->line.offset_ns > s->line.offset_ns;
+	}
 	if (s->line.epoch != 0 && is_ordered(s, aim, t, facts)) {
+		s->confirmed = facts->word != SHIFTLINE_WORD_NONE;
 		s->jumped_ns = 0;
 		s->moved = true;
 		s->moved_ns = aim->line.asof_ns;
@@ -306,10 +288,6 @@ static bool note_move(struct standing *s, struct aim *aim,
 	}
 	s->line = aim->line;
 	s->steps = facts->steps;
-	if (!s->moved || facts->open)
-		return false;
-	s->moved = false;
-	return true;
 }
 
 /* -- all hosts ------------------------------------------------------------- */
@@ -327,18 +305,55 @@ static struct evidence_clock own_clock(const struct hostdate *date,
 	return own;
 }
 
-/* Handles a host that has no time to compare its clock with. The host then
- * tells its peers only whether its clock has lost its date. */
-static void lack_aim(struct standing *s, struct hostdate *date,
-		     const struct timesync *t, enum evidence_worth worth)
+/* Handles a host that has no time to follow. A node may still show the
+ * cluster's own time, and grades that. Otherwise it tells its peers only
+ * whether its clock has lost its date. */
+static void lack_aim(struct standing *s, struct aim *aim, struct hostdate *date,
+		     const struct timesync *t,
+		     const struct standing_facts *facts)
 {
-	const bool lost = worth == EVIDENCE_LOST;
+	const struct evidence_clock own = own_clock(date, facts);
+	const int64_t time_ns = facts->own_time.low_ns;
 
-	s->stance = stance_of(lost ? EVIDENCE_LOST : EVIDENCE_ABSENT, 0);
-	if (t->config.follows || t->peer_count > 0)
+	s->stance = stance_of(own.worth == EVIDENCE_LOST ? EVIDENCE_LOST
+							 : EVIDENCE_ABSENT,
+			      0);
+	if (t->config.follows)
 		return;
-	s->grade = lost ? STANDING_DATELESS : STANDING_BACKED;
-	hostdate_alone(date);
+	if (!interval_is_empty(facts->own_time)) {
+		s->stance = stance_of(own.worth, own.date.low_ns - time_ns);
+		weigh_node(s, aim, t, own, time_ns, facts);
+	}
+	if (t->peer_count == 0)
+		hostdate_alone(date);
+}
+
+/* Sets s->grade, s->stance and aim->wait. time_ns is the aim's present time. */
+static void weigh(struct standing *s, struct aim *aim, struct hostdate *date,
+		  const struct timesync *t, int64_t time_ns,
+		  const struct standing_facts *facts)
+{
+	const struct evidence_clock own = own_clock(date, facts);
+
+	s->stance = stance_of(own.worth, own.date.low_ns - time_ns);
+	if (t->config.follows) {
+		if (!facts->is_old)
+			grade_follower(s, t);
+		aim->wait =
+			s->grade == STANDING_UNSERVED ? for_service : at_once;
+	} else if (is_own_time(aim)) {
+		weigh_node(s, aim, t, own, time_ns, facts);
+	} else {
+		weigh_by_utc(s, facts->own_time, time_ns);
+	}
+	if (s->grade != STANDING_GUESS)
+		return;
+	aim->wait = for_date;
+	aim->proven = false;
+	/* This clock was steered to a date that the cluster has lost. */
+	if (own.worth == EVIDENCE_STEERED && !s->moved &&
+	    own.date.low_ns > time_ns + EVIDENCE_SAME_NS)
+		hostdate_unsteered(date, true);
 }
 
 void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
@@ -351,7 +366,6 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 		units_scale_ppb(now.raw_ns - aim->line.asof_ns,
 				aim->line.drift_ppb);
 	const int64_t time_ns = now.raw_ns + offset_ns;
-	struct evidence_clock own;
 
 	/* If the previous update found the cluster's date confirmed, store that
 	 * date in `date` now. The delay lets the code that steers the host's
@@ -359,7 +373,6 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	if (s->backed_ns != 0 && aim->kind != AIM_NONE &&
 	    (date->follows || !facts->steers))
 		hostdate_settle(date, s->backed_ns, false);
-	own = own_clock(date, facts);
 	s->backed_ns = 0;
 	aim->wait = at_once;
 	/* aim->breaks counts the jumps of this host's raw clock, and normally
@@ -369,39 +382,27 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	if (!t->config.follows || is_own_time(aim))
 		aim->breaks = t->disruptions;
 	if (aim->kind == AIM_NONE) {
-		lack_aim(s, date, t, own.worth);
+		lack_aim(s, aim, date, t, facts);
+		aim->is_guess = s->grade == STANDING_GUESS;
 		return;
 	}
-	if (!is_own_time(aim)) {
-		s->line.epoch = 0;
-	} else if (note_move(s, aim, t, facts)) {
-		s->confirmed = true;
+	if (is_own_time(aim))
+		note_jump(s, aim, t, facts);
+	else
+		s->line.epoch = s->moved = 0;
+	weigh(s, aim, date, t, time_ns, facts);
+	/* The cluster's date has moved, and has evidence. If somebody has set
+	 * this host's clock by hand, the host still votes for the date that was
+	 * set, because other hosts may be set soon too. It gives up that vote
+	 * only if an administrator has given the cluster its date. */
+	if (s->moved && s->grade != STANDING_GUESS) {
+		s->moved = false;
 		date->follows = facts->steers;
-		/* The cluster's date has moved. If somebody has set this host's
-		 * clock by hand, the host still votes for the date that was
-		 * set, because other hosts may be set soon too. It gives up
-		 * that vote only if an administrator has given the cluster its
-		 * date (facts->word). */
 		hostdate_settle(date, offset_ns,
 				facts->word != SHIFTLINE_WORD_NONE);
-		own = own_clock(date, facts);
+		weigh(s, aim, date, t, time_ns, facts);
 	}
-	s->stance = stance_of(own.worth, own.date.low_ns - time_ns);
-	if (t->config.follows) {
-		if (!facts->is_old)
-			grade_follower(s, t);
-		aim->wait = weigh_follower(s, own.worth, now.wall_ns - time_ns);
-	} else if (is_own_time(aim)) {
-		aim->wait = weigh_node(s, t, own, time_ns, facts);
-	} else {
-		s->grade = STANDING_BACKED;
-		if (facts->fallback != NULL)
-			s->stance = stance_in_holdover(
-				s->stance,
-				timesync_clock_at(facts->fallback,
-						  facts->fallback->asof_ns),
-				time_ns);
-	}
+	aim->is_guess = s->grade == STANDING_GUESS;
 	if (s->grade == STANDING_BACKED && evidence_is_date(time_ns))
 		s->backed_ns = offset_ns;
 }
@@ -428,6 +429,6 @@ uint32_t standing_for_followers(const struct standing *s,
 	const bool moved =
 		s->moved_ns != 0 && raw_ns - s->moved_ns < STANDING_PATIENCE_NS;
 
-	return (uint32_t)s->grade << GRADE_SHIFT | (moved ? MOVED : 0) |
+	return (s->grade == STANDING_GUESS ? GUESS : 0) | (moved ? MOVED : 0) |
 	       (is_served(shown, served, raw_ns) ? 0 : UNSERVED);
 }

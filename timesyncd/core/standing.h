@@ -1,11 +1,12 @@
-/* Grades how well the evidence (common/evidence.h) backs the cluster's own
- * time. From that grade follows how long a host's clock that differs stays
- * uncorrected.
+/* Decides whether the cluster's own time has evidence (common/evidence.h), or
+ * is a guess. No host's clock is set to a guess, and a guess is not served as
+ * synchronised.
  *
  * Each answer of a node carries its "stance": the worth of its clock, and
  * whether that clock agrees with the cluster's time, is later or is earlier. A
- * node weighs the stances of its peers. A follower has no vote, and takes the
- * grade that most of its sources state.
+ * node weighs the stances of its peers. A node that has seen evidence for the
+ * date tells the others, so the cluster keeps its date when nodes go away. A
+ * follower has no vote, and takes the grade that most of its sources state.
  *
  * Only the weighing of evidence makes the cluster's own time jump. So such a
  * jump is an "order": all hosts follow it, regardless of step_limit's count and
@@ -20,27 +21,19 @@
 /* The short wait before a host's clock that differs is corrected. It is enough
  * for the nodes to hear each other, or for a script to set all clocks. */
 #define STANDING_BRIEF_NS (15 * NS_PER_SEC)
-/* The long wait before a host's clock that may be right is corrected. After a
- * power cut, the last host may take this long to boot. */
+/* The long wait before a host's clock is corrected that agrees with most nodes'
+ * clocks. The cluster's time should follow them instead. */
 #define STANDING_PATIENCE_NS (600 * NS_PER_SEC)
 
-/* How well the evidence supports the cluster's date, from the best to the
- * worst. Packets hold these numbers. */
 enum standing_grade {
-	/* The cluster's time is supported by evidence that no absent host can
-	 * outvote. */
-	STANDING_BACKED = 0,
-	/* The hosts' clocks differ, or too few are heard. */
-	STANDING_OPEN = 1,
-	/* The cluster's date is unsupported, in one of two ways. Either no
-	 * host's wall clock agrees with it, and it only continues a date that
-	 * was saved before the boot. Or the hosts' clocks are split evenly
-	 * between two dates. */
-	STANDING_DATELESS = 2,
+	/* UTC, the administrator or a majority of all hosts' clocks has given
+	 * the cluster its date. */
+	STANDING_BACKED,
+	STANDING_GUESS,
 	/* This grade occurs only on a host that is not a node. It means that
 	 * none of the host's time sources would serve this time to NTP clients.
 	 */
-	STANDING_UNSERVED = 3,
+	STANDING_UNSERVED,
 };
 
 /* The inputs of standing_update(), apart from the time to follow and the peers.
@@ -51,9 +44,9 @@ struct standing_facts {
 	/* How often the cluster has moved its date by a jump. */
 	uint32_t steps;
 	enum shiftline_word word;
-	/* The cluster's own time while users read it in place of lost UTC;
-	 * otherwise NULL. */
-	const struct timesync_clock *fallback;
+	/* The cluster's own time at date->last, also while users read UTC;
+	 * empty if it has no bound. */
+	struct interval own_time;
 	/* True if the time leader has changed, but this host still continues
 	 * the previous leader's time. */
 	bool is_old;
@@ -87,9 +80,9 @@ struct standing {
 	 * whether the cluster has moved its date on purpose. Until that is
 	 * known, this is the raw time of the jump; otherwise 0. */
 	int64_t jumped_ns;
-	/* True while a deliberate move of the cluster's date is provisional,
-	 * because absent hosts could still undo it. Once the move is final,
-	 * this host's wall clock stops voting for the old date. */
+	/* True from a deliberate move of the cluster's date until the new date
+	 * has evidence. This host's wall clock then stops voting for the old
+	 * date. */
 	bool moved;
 	/* Raw time of the last deliberate move of the date; 0 if there was
 	 * none. */
@@ -98,8 +91,8 @@ struct standing {
 
 /* Grades the evidence for the cluster's date, and decides how long this host's
  * clock waits before it is corrected. Call it after each aim_update(). Sets
- * aim->wait, aim->orders and aim->breaks. Calls hostdate_settle() on `date`
- * when the time has evidence. */
+ * aim->is_guess, aim->wait, aim->orders and aim->breaks. Calls
+ * hostdate_settle() on `date` when the time has evidence. */
 void standing_update(struct standing *standing, struct aim *aim,
 		     struct hostdate *date, const struct timesync *timeline,
 		     const struct standing_facts *facts);

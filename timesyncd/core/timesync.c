@@ -495,7 +495,9 @@ void timesync_step(struct timesync *t, const struct timesync_event *event,
 		t->choose_ns = raw_ns;
 		break;
 	case TIMESYNC_EV_HURRY:
-		state_hurry(t, raw_ns);
+		for (uint32_t i = 0; i < t->peer_count; i++)
+			if (!reference_is_id(t->peers[i].id))
+				schedule_hurry(&t->peers[i].schedule, raw_ns);
 		break;
 	}
 

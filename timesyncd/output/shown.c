@@ -1,6 +1,8 @@
 /* Shift guarantees in, cluster time out. */
 #include "timesyncd/output/shown.h"
 
+#include <sys/param.h>
+
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "timesyncd/core/reference.h"
@@ -64,6 +66,7 @@ static enum shiftline_word word_of(const struct shown *shown)
 
 static void weigh_date(struct shown *shown, const struct timesync *timeline)
 {
+	const struct timesync_clock *own = &shown->scale.shown;
 	const int64_t log_ns =
 		shown->page != NULL ? shiftpage_read_past(shown->page) : 0;
 	const struct standing_facts facts = {
@@ -71,7 +74,8 @@ static void weigh_date(struct shown *shown, const struct timesync *timeline)
 			log_ns != 0 ? log_ns : hostdate_past_ns(&shown->date),
 		.steps = shown->scale.steps + shown->moves,
 		.word = word_of(shown),
-		.fallback = shown->fallback.on ? shown_clock(shown) : NULL,
+		.own_time = timesync_clock_at(
+			own, MAX(own->asof_ns, shown->date.last.raw_ns)),
 		.is_old = shown->scale.waiting,
 		.meshed = shown->plain,
 		.open = shown->open,
@@ -111,6 +115,8 @@ const struct timesync_clock *shown_update(struct shown *shown,
 		layers_utc(layers), layers_utc_is_stepping(layers), raw_ns);
 	aim_update(&shown->aim, layers, &shown->fallback, raw_ns);
 	weigh_date(shown, layers->timeline);
+	if (shown_is_guess(shown))
+		fallback_doubt(&shown->fallback);
 	if (shown_lacks_utc(shown) != lacked_utc)
 		tell_change(!lacked_utc);
 	shown->utc = aim_utc(&shown->aim, raw_ns);
@@ -147,6 +153,8 @@ const char *shown_why(const struct shown *shown, const struct layers *layers)
 	    timesync_clock(layers->timeline)->quality != TIMESYNC_UNSYNCED)
 		return "the leader's storaged has not confirmed the shift for "
 		       "too long";
+	if (shown_is_guess(shown))
+		return "the date is a guess";
 	if (shown->fallback.on && quality == TIMESYNC_SYNCED)
 		return "no bound to UTC: the nodes keep a time of their own";
 	return timesync_why(layers->timeline);

@@ -69,6 +69,15 @@ shown_clock(const struct shown *shown)
 	return &shown->fallback.shown;
 }
 
+/* Returns true if users read a time whose date has no evidence. */
+static inline bool shown_is_guess(const struct shown *shown)
+{
+	const enum timesync_quality quality = shown_clock(shown)->quality;
+
+	return shown->aim.is_guess &&
+	       (quality == TIMESYNC_SYNCED || quality == TIMESYNC_HOLDOVER);
+}
+
 /* Returns true if cluster time should be UTC, but UTC is lost, so that users
  * get the cluster's own time. */
 static inline bool shown_lacks_utc(const struct shown *shown)

@@ -25,6 +25,7 @@
  */
 struct news {
 	uint64_t epoch, shift_epoch, shift_serial, line_epoch, line_quality;
+	uint64_t stance;
 	uint32_t tier, quality, disruptions, leap;
 };
 
@@ -326,6 +327,7 @@ void tiers_shown(struct tiers *tiers)
 		.shift_serial = own_guarantee(tiers)->line.serial,
 		.line_epoch = timeline.epoch,
 		.line_quality = timeline.quality,
+		.stance = own_stance(tiers),
 		.tier = own_offer(tiers).tier,
 		.quality = (uint32_t)clock->quality,
 		.disruptions = clock->disruptions,

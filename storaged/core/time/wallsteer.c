@@ -240,18 +240,14 @@ bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 	       filetime_is_shift(order->amount_ns);
 }
 
-bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
-				int64_t guessed_ns,
-				struct filetime_order *order)
+bool wallsteer_add_downtime(struct filetime time, int64_t began_ts_ns,
+			    int64_t downtime_ns, struct filetime_order *order)
 {
 	const struct shiftline *line = &time.line;
-	const int64_t gained_ns =
-		units_scale_ppb(guessed_ns, line->rate_ppb[SHIFTLINE_BENDS]);
 
-	*order = marking(line, FILETIME_STEP_BACK, shiftline_word(line));
-	order->amount_ns = time.shift_ns - gained_ns;
-	return line->origin_ts_ns < began_ts_ns &&
-	       llabs(gained_ns) > EVIDENCE_SAME_NS &&
+	*order = marking(line, FILETIME_STEP, shiftline_word(line));
+	order->amount_ns = units_add_sat(time.shift_ns, downtime_ns);
+	return downtime_ns > 0 && line->origin_ts_ns < began_ts_ns &&
 	       filetime_is_shift(order->amount_ns);
 }
 

@@ -89,18 +89,13 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 			 const struct shiftline *line,
 			 struct filetime_order *order);
 
-/* When all nodes were down, the new leader adds the estimated downtime to log
- * time. It added guessed_ns, at the log time began_ts_ns.
- *
- * Cluster time is log time with a correction for the oscillator's rate error.
- * That correction was applied to the downtime too, although no oscillator was
- * running. This function fills *order with a step that undoes the resulting
- * error. Returns false if the error is small, or if cluster time was corrected
- * since.
- */
-bool wallsteer_after_cold_start(struct filetime time, int64_t began_ts_ns,
-				int64_t guessed_ns,
-				struct filetime_order *order);
+/* Cluster time stands still while all nodes are down. Normally the votes then
+ * move it. A date that the hosts' clocks may not move must be advanced by the
+ * downtime that these clocks have counted. This function fills *order with that
+ * step. The epoch began at the log time began_ts_ns. Returns false if there was
+ * no downtime, or if cluster time was corrected in this epoch. */
+bool wallsteer_add_downtime(struct filetime time, int64_t began_ts_ns,
+			    int64_t downtime_ns, struct filetime_order *order);
 
 /* Extrapolates a range of clock offsets that was measured at the log time
  * asof_ts_ns to the log time ts_ns, at the rate ppb. */

@@ -39,9 +39,9 @@ static int64_t utc_answer_ns(const struct wallvote_host *host)
 
 /* Returns true if the wall clock may vote in place of a configured time
  * reference that does not answer. Normally it may not: cluster time that has
- * once followed UTC is better than a wall clock that nothing corrects. One
- * exception is a wall clock that was steered until the host shut down. That
- * clock was right then, and has kept running while the power was off. */
+ * once followed UTC is better than a wall clock that nothing corrects. But
+ * before the first UTC, only the wall clocks can tell how long the power was
+ * off. */
 static bool may_stand_in(const struct wallvote_host *host)
 {
 	if (host->file_ns == 0 || host->age_ns < WALLVOTE_REFERENCE_PATIENCE_NS)
@@ -49,7 +49,7 @@ static bool may_stand_in(const struct wallvote_host *host)
 	if (host->worth >= EVIDENCE_SET && !host->follows_utc)
 		return true;
 	return !host->had_utc &&
-	       ((host->steers && host->own_ns > host->file_ns) ||
+	       (host->own_ns > host->file_ns ||
 		!is_within(host->own_ns, host->file_ns, EVIDENCE_FAR_NS));
 }
 
@@ -165,8 +165,7 @@ static struct evidence_verdict weigh(const struct count *c, admits_vote *admits,
 		.utc = utc,
 		.clocks = clocks,
 		.host_count = round->voter_count,
-		.past_ns = units_add_sat(
-			round->ts_ns, MIN(round->past_shift_ns, c->shift_ns)),
+		.past_ns = units_add_sat(round->ts_ns, c->shift_ns),
 	};
 
 	for (uint32_t i = 0; i < round->count; i++)
@@ -208,19 +207,9 @@ struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 			   weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY,
 	};
 
-	/* slewed_ns is the largest backward correction that is slewed; a larger
-	 * one is a step. A step back breaks the order of ctimes (F6), so the
-	 * limit is normally high. It is low in two cases: the administrator has
-	 * set the date, or the correction only undoes the downtime that was
-	 * guessed at a cold start. */
+	/* A step back breaks the order of ctimes (F6), so only the
+	 * administrator's word makes a small one. */
 	verdict.slewed_ns =
-		all.rank == EVIDENCE_WORD ||
-				verdict.most.high_ns >= round->past_shift_ns
-			? EVIDENCE_SAME_NS
-			: EVIDENCE_FAR_NS;
-	verdict.confirms =
-		verdict.is_held ||
-		(all.rank >= EVIDENCE_MAJORITY &&
-		 verdict.most.low_ns >= c.shift_ns - 2 * EVIDENCE_SAME_NS);
+		all.rank == EVIDENCE_WORD ? EVIDENCE_SAME_NS : EVIDENCE_FAR_NS;
 	return verdict;
 }

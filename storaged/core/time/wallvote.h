@@ -68,11 +68,6 @@ struct wallvote_round {
 	uint32_t count; /* number of votes; at most voter_count */
 	uint32_t voter_count;
 	int64_t ts_ns; /* log time at which the round began */
-	/* The offset from log time to cluster time before an unconfirmed jump,
-	 * or INT64_MAX if there is no such jump. When the whole cluster
-	 * restarts, its time jumps forward by the guessed downtime. That jump
-	 * is unconfirmed until a majority of the nodes agrees with it. */
-	int64_t past_shift_ns;
 };
 
 struct wallvote_verdict {
@@ -90,7 +85,6 @@ struct wallvote_verdict {
 	 * clocks. The field `most` then still describes the hosts' clocks, so
 	 * it must not be used to correct cluster time. */
 	bool is_held;
-	bool confirms; /* A majority confirms that cluster time is not ahead. */
 };
 
 /* Weighs a round of votes on the date. `time` is the state of cluster time at

@@ -132,13 +132,40 @@ static bool is_past(const struct oracle *oracle, int64_t date_ns)
 	return date_ns < oracle->past_ns - ORACLE_SAME_NS;
 }
 
-void oracle_dated(struct oracle *oracle, int64_t file_ns)
+/* Sessions, undo points and the window age by the stamps. */
+static void check_age(struct oracle *oracle, int64_t stamp_ns)
+{
+	const int64_t run_ns = oracle->site->run_ns;
+
+	if (oracle->first_stamp_ns == 0)
+		oracle->first_stamp_ns = stamp_ns;
+	const int64_t aged_ns = stamp_ns - oracle->first_stamp_ns;
+
+	if (aged_ns > run_ns + run_ns / 1000 + ORACLE_SAME_NS)
+		oracle_fail(oracle,
+			    "aged: the log has aged by %.0f s in %.0f s",
+			    seconds(aged_ns), seconds(run_ns));
+}
+
+/* Evidence vouches for a date within EVIDENCE_FAR_NS. */
+static void check_guess(struct oracle *oracle, const struct site_host *host,
+			const char *deed, int64_t date_ns)
+{
+	const int64_t off_ns =
+		date_ns - oracle->site->utc_ns - oracle->right_ns;
+
+	if (oracle->wrong_are_few &&
+	    llabs(off_ns) > EVIDENCE_FAR_NS + ORACLE_SAME_NS)
+		oracle_fail(oracle, "guess: %s %s a date that is %+.0f s off",
+			    site_name(host), deed, seconds(off_ns));
+}
+
+void oracle_dated(struct oracle *oracle, int64_t stamp_ns, int64_t file_ns)
 {
 	const int64_t utc_ns = oracle->site->utc_ns;
 	const int64_t ahead_ns = utc_ns + oracle->right_ns + ORACLE_SAME_NS;
 
-	if (oracle->is_guessing)
-		return;
+	check_age(oracle, stamp_ns);
 	if (is_past(oracle, file_ns) ||
 	    (file_ns < oracle->file_ns && oracle->file_ns < ahead_ns &&
 	     oracle->file_off_ns < oracle->right_ns + ORACLE_SAME_NS))
@@ -159,6 +186,9 @@ void oracle_stepped(struct oracle *oracle, const struct site_host *host,
 	    !oracle_is_right(oracle, oracle_off_ns(host)))
 		oracle_fail(oracle, "kept: %s is stepped by %+.3f s",
 			    site_name(host), seconds(by_ns));
+	/* At the boot, a clock is raised to its own saved date. */
+	if (host->daemon != NULL && host->daemon->steer.sysclock.steering)
+		check_guess(oracle, host, "is stepped to", host->wall_ns);
 	if (by_ns < 0 && is_past(oracle, host->wall_ns))
 		oracle_fail(oracle, "past: %s is stepped to %.3f s before it",
 			    site_name(host),
@@ -266,12 +296,18 @@ void oracle_check_dates(struct oracle *oracle)
 
 	check_follower(oracle);
 	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
-		const struct site_host *host = &oracle->site->hosts[i];
+		struct site_host *host = &oracle->site->hosts[i];
 
 		if (host->daemon == NULL)
 			continue;
 		const struct interval time = page_time(host);
 
+		if (serves(host))
+			check_guess(oracle, host, "serves",
+				    ntp_unix_ns(site_serve(host).transmit));
+		if (!interval_is_empty(time) &&
+		    site_page(host).quality == CLOCK_SYNCED)
+			check_guess(oracle, host, "shows", time.low_ns);
 		if (!interval_is_empty(time) &&
 		    time.high_ns < past_ns - ORACLE_SAME_NS)
 			oracle_fail(oracle,

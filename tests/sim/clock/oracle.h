@@ -8,6 +8,9 @@
  *		of the right date. No page and no step goes behind past_ns.
  *	kept    No node is stepped from the right date while most clocks are
  *		right.
+ *	guess   While wrong clocks are no majority, no host is stepped to a
+ *		wrong date, and none serves one as synchronised.
+ *	aged    The log's stamps gain no more than the time that nodes have run.
  *	saved   A steered host does not begin behind its date before the boot.
  *	served  A follower's clock moves only while a node serves NTP.
  *	right   See oracle_wrong().
@@ -30,13 +33,10 @@ struct oracle {
 	/* The test declares which date is right. This is that date's offset
 	 * from UTC. */
 	int64_t right_ns;
-	/* True if most nodes have the right date. A node that is down counts as
-	 * right if it will boot with the right date before the cluster stops
-	 * waiting for it. */
+	/* True if most nodes have the right date, or will boot with it. */
 	bool most_are_right;
-	/* True while a new cluster has no source for the date, and so guesses
-	 * it. The dates of its files then do not count for past_ns. */
-	bool is_guessing;
+	/* True if the clocks with a wrong date cannot form a majority. */
+	bool wrong_are_few;
 	/* The latest right date that the cluster has reached. No clock may be
 	 * set behind it. */
 	int64_t past_ns;
@@ -46,6 +46,7 @@ struct oracle {
 	int64_t lagging_ns[2], lagged_ns;
 	int64_t file_ns; /* the date of the newest file */
 	int64_t file_off_ns;
+	int64_t first_stamp_ns; /* of the first file */
 	uint32_t serving_count; /* nodes that give NTP clients a time */
 	int64_t served_ns;	/* UTC when a node last served NTP */
 	/* The offset from UTC of the follower's clock; the follower is the host
@@ -73,7 +74,7 @@ void oracle_check_dates(struct oracle *oracle);
 
 /* Call these when a file has got a date, a daemon has stepped its host's clock,
  * a host has booted, or somebody has set a host's clock. */
-void oracle_dated(struct oracle *oracle, int64_t file_ns);
+void oracle_dated(struct oracle *oracle, int64_t stamp_ns, int64_t file_ns);
 void oracle_stepped(struct oracle *oracle, const struct site_host *host,
 		    int64_t by_ns);
 void oracle_booted(struct oracle *oracle, const struct site_host *host);

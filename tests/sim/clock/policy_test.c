@@ -21,7 +21,7 @@
 #define HOUR (3600 * S)
 #define DAY  (24 * HOUR)
 
-/* The manual lets a host wait 10 minutes for the clocks of absent nodes. */
+/* The longest wait of a clock that the manual allows is 10 minutes. */
 #define PATIENCE_NS (700 * S)
 
 /* The leader asks for the clocks this often, at least. */
@@ -40,13 +40,12 @@ static struct story_so_far {
 	struct prng prng; /* its own, so that other packets change no story */
 	int64_t write_gap_ns, write_ns; /* between files; UTC of the next one */
 	int64_t set_ns;	      /* UTC when a node was last set to a wrong date */
-	uint32_t boot_count;  /* of the whole site */
+	bool had_date;	      /* the site has settled at the right date */
 	int64_t first_off_ns; /* of the first node's page */
 	bool has_jumped;      /* that page, since the client's boot */
 	/* UTC, the administrator or a majority of clocks has the right date. */
 	bool has_evidence;
-	/* A wrong clock may have moved the log ahead, with none to outvote it.
-	 */
+	/* Most clocks or the server were ahead, and may have dated the log. */
 	bool may_be_ahead;
 } so_far;
 
@@ -65,9 +64,9 @@ static void on_step(struct site_host *host, int64_t by_ns)
 	oracle_stepped(&oracle, host, by_ns);
 }
 
-static void on_file(int64_t file_ns)
+static void on_file(int64_t stamp_ns, int64_t file_ns)
 {
-	oracle_dated(&oracle, file_ns);
+	oracle_dated(&oracle, stamp_ns, file_ns);
 }
 
 static void ignore_step(struct site_host *host, int64_t by_ns)
@@ -76,8 +75,9 @@ static void ignore_step(struct site_host *host, int64_t by_ns)
 	(void)by_ns;
 }
 
-static void ignore_file(int64_t file_ns)
+static void ignore_file(int64_t stamp_ns, int64_t file_ns)
 {
+	(void)stamp_ns;
 	(void)file_ns;
 }
 
@@ -247,12 +247,7 @@ static void expect_time(const struct site_host *host)
 	if (host->daemon->shown.aim.kind !=
 	    (site.has_server ? AIM_UTC : AIM_CLUSTER))
 		oracle_fail(&oracle, "%s lacks its time", site_name(host));
-	/* Of two clocks, one may be behind its saved date, and so have no vote.
-	 * The other is no majority of three, so the cluster's date cannot move
-	 * to it. That host keeps its clock, which is the only one with a date.
-	 */
-	if (site.node_count == 3 && site.hosts[2].daemon == NULL &&
-	    host->daemon->shown.standing.grade == STANDING_DATELESS)
+	if (site_page(host).date.is_guess)
 		return;
 	if (host->policy.step_limit != 0 &&
 	    llabs(host->wall_ns - time_ns) >= 2 * S)
@@ -362,6 +357,7 @@ static void settle(void)
 	}
 	site_trace(&site, "the date is right");
 	so_far.may_be_ahead = false;
+	so_far.had_date = true;
 	oracle_settled(&oracle);
 }
 
@@ -375,12 +371,12 @@ static uint32_t majority(void)
 	return site.node_count / 2 + 1;
 }
 
-static bool most_steer(void)
+static bool most_are_unsteered(void)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < site.node_count; i++)
-		count += site.hosts[i].policy.steers;
+		count += !site.hosts[i].policy.steers;
 	return count >= majority();
 }
 
@@ -416,7 +412,7 @@ static int64_t bad_clock_ns(void)
 {
 	return draw(3) ? oracle.right_ns + ONE_OF(100 * S, -100 * S, 8 * HOUR,
 						  -8 * HOUR, 400 * DAY,
-						  -7 * DAY)
+						  34 * 365 * DAY, -7 * DAY)
 		       : no_battery_ns();
 }
 
@@ -424,7 +420,12 @@ static void boot(uint32_t i, int64_t off_ns)
 {
 	site_boot(&site.hosts[i], off_ns);
 	oracle_booted(&oracle, &site.hosts[i]);
-	so_far.may_be_ahead |= i < SITE_NODES && off_ns > oracle.right_ns + S;
+	uint32_t ahead_count = 0;
+
+	for (uint32_t k = 0; k < site.node_count; k++)
+		ahead_count += site.hosts[k].daemon != NULL && !is_right(k) &&
+			       oracle_off_ns(&site.hosts[k]) > oracle.right_ns;
+	so_far.may_be_ahead |= ahead_count >= majority();
 }
 
 static void set_clock(uint32_t i, int64_t off_ns)
@@ -445,39 +446,38 @@ static void boot_all(uint32_t good_count, int64_t (*other_ns)(void))
 	const bool was_ahead = so_far.may_be_ahead;
 	uint32_t order[SITE_HOSTS], good = 0;
 
+	uint32_t wrong_count = site.node_count - good_count;
+
+	/* A clock without a battery knows that its date is wrong. */
+	if (so_far.had_date && other_ns == no_battery_ns)
+		wrong_count = 0;
+	if (so_far.had_date && site.hosts[2].is_witness && wrong_count > 0)
+		wrong_count--;
 	shuffle(order, false);
-	for (uint32_t i = 0; i < good_count; i++)
-		good |= 1u << order[i];
+	/* A witness is the last node to have a battery clock. */
+	for (uint32_t i = 0, left = good_count; left > 0; i++)
+		if (!site.hosts[order[i]].is_witness ||
+		    good_count == site.node_count) {
+			good |= 1u << order[i];
+			left--;
+		}
 	good |= (uint32_t)draw(2) << SITE_FOLLOWER;
 	const uint32_t count = shuffle(order, true);
 
-	oracle.is_guessing =
-		so_far.boot_count == 0 && good_count < majority() && !has_utc();
-	/* No host waits longer than PATIENCE_NS for the last right clock. */
-	oracle.most_are_right =
-		good_count >= majority() && !was_ahead && last_ns < PATIENCE_NS;
+	oracle.most_are_right = good_count >= majority() && !was_ahead;
+	oracle.wrong_are_few = !was_ahead && wrong_count < majority();
 	for (uint32_t i = 0; i < count; i++) {
 		if (site.hosts[order[i]].daemon != NULL)
 			continue;
 		run(i + 1 == count ? last_ns : 0);
-		boot(order[i],
-		     good >> order[i] & 1 ? good_battery_ns() : other_ns());
+		boot(order[i], good >> order[i] & 1 ? good_battery_ns()
+			       : site.hosts[order[i]].is_witness
+				       ? no_battery_ns()
+				       : other_ns());
 		run(draw(slow_ns));
 	}
-	/* Hosts that have lost their date cannot outvote one that has it. */
-	const bool has_past = so_far.boot_count++ > 0;
-	const uint32_t enough =
-		has_past && other_ns == no_battery_ns ? 1 : majority();
-
-	/* Three of five nodes run the log, so two wrong clocks may date it
-	 * ahead. After PATIENCE_NS that date is the past, which a majority of
-	 * right clocks that completes only then does not undo. */
-	const bool comes_too_late = !site.is_mesh && site.node_count > 3 &&
-				    so_far.may_be_ahead &&
-				    last_ns > PATIENCE_NS;
-
-	so_far.has_evidence = has_utc() || (good_count >= enough &&
-					    !was_ahead && !comes_too_late);
+	so_far.has_evidence =
+		has_utc() || (good_count >= majority() && !was_ahead);
 }
 
 /* The server is absent at first, or counts from 1970. */
@@ -493,7 +493,7 @@ static void delay_uplink(void)
 static void restore_uplink(void)
 {
 	site_trace(&site, "the server is right");
-	site.silent = oracle.is_guessing = false;
+	site.silent = false;
 	site.server_ahead_ns = oracle.right_ns;
 	so_far.has_evidence = true;
 }
@@ -511,7 +511,6 @@ static void start_mesh_at_once(void)
 		site_step(&site, end_ns);
 		oracle_check_pages(&oracle);
 	}
-	so_far.boot_count++;
 	so_far.has_evidence = true;
 }
 
@@ -523,7 +522,7 @@ static void start_site(void)
 
 	if (is_late)
 		delay_uplink();
-	if (draw(2) || (so_far.boot_count == 0 && !site.has_server))
+	if (draw(2))
 		boot_all(most, bad_clock_ns);
 	else
 		boot_all((uint32_t)draw(majority()),
@@ -730,7 +729,7 @@ static void hand_to_chronyd(void)
 {
 	uint32_t order[SITE_HOSTS];
 
-	if (most_steer())
+	if (!most_are_unsteered())
 		return;
 	switch_off(false);
 	oracle_redate(&oracle, oracle.right_ns == -30 * DAY ? 0 : -30 * DAY);
@@ -751,6 +750,7 @@ static void draw_episode(void)
 {
 	const int64_t lot = draw(12);
 
+	oracle.wrong_are_few = false;
 	if (lot < 4)
 		cut_power();
 	else if (lot < 5 && so_far.has_evidence)
@@ -775,7 +775,9 @@ static void tell_of_dates(void)
 
 	site.stepped = on_step;
 	site.dated = on_file;
-	site.node_count = (uint32_t)ONE_OF(1, 3, 3, 3, 3, 5);
+	site.node_count = (uint32_t)ONE_OF(1, 2, 3, 3, 3, 3, 4, 5);
+	site.hosts[2].is_witness =
+		!site.is_mesh && site.node_count > 2 && draw(3) == 0;
 	site.has_server = draw(2);
 	site.uplink_ns = 20 * NS_PER_MS;
 	so_far.write_gap_ns = ONE_OF(10 * S, 60 * S);
@@ -793,7 +795,8 @@ static void tell_of_dates(void)
 	settle();
 	/* Only here do most clocks contradict the command, and few sites are
 	 * so. */
-	if (!site.has_server && !most_steer())
+	oracle.wrong_are_few = false;
+	if (!site.has_server && most_are_unsteered())
 		set_date();
 	for (int episode = 0; episode < 3 && !has_failed(); episode++) {
 		if (so_far.has_evidence && draw(2))

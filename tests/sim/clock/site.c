@@ -185,8 +185,9 @@ static void write_members(FILE *file, const struct site *site)
 		keys_public_text(site->hosts[i].key.public_key, key);
 		fprintf(file,
 			"node \"%s\" { id = %u address = \"10.0.0.%u\" "
-			"key = \"%s\" }\n",
-			names[i], i + 1, i + 1, key);
+			"key = \"%s\" %s }\n",
+			names[i], i + 1, i + 1, key,
+			site->hosts[i].is_witness ? "role = \"witness\"" : "");
 	}
 	keys_public_text(site->hosts[SITE_FOLLOWER].key.public_key, key);
 	fprintf(file, "client \"%s\" { key = \"%s\" allow = \"none\" }\n",
@@ -416,6 +417,7 @@ void site_step(struct site *site, int64_t until_ns)
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
 		if (site->hosts[i].daemon != NULL)
 			by_ns = MIN(by_ns, idle_ns(&site->hosts[i]));
+	site->run_ns += by_ns;
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
 		if (is_running(&site->hosts[i]))
 			site_kernel_pass(&site->hosts[i], by_ns);

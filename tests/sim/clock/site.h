@@ -49,6 +49,7 @@ struct site_host {
 	struct site *site;
 	uint32_t index;
 	struct site_policy policy;
+	bool is_witness;
 	int64_t oscillator_ppb;
 	/* True if another daemon has synchronised the kernel's clock at the
 	 * boot. */
@@ -91,9 +92,10 @@ struct site {
 	/* Called when a daemon has stepped its host's clock, and when a file
 	 * has got a date. */
 	void (*stepped)(struct site_host *host, int64_t by_ns);
-	void (*dated)(int64_t file_ns);
+	void (*dated)(int64_t stamp_ns, int64_t file_ns);
 
 	int64_t began_ns;
+	int64_t run_ns; /* the time that site_step() has let pass */
 	char dir[32];
 	/* The requests to the NTP server, and the source port of the last. */
 	uint32_t request_count;

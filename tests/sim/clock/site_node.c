@@ -143,8 +143,9 @@ static void tell_applied(struct site_host *host, const struct raft_entry *entry,
 		return;
 	site->dated_index = entry->index;
 	if (entry->kind == RAFT_ENTRY_COMMAND && result->op == COMMAND_NOOP)
-		site->dated(entry->stamp.ts_ns +
-			    state_of(host->node).filetime.shift_ns);
+		site->dated(entry->stamp.ts_ns,
+			    entry->stamp.ts_ns +
+				    state_of(host->node).filetime.shift_ns);
 }
 
 static void apply(struct site_host *host, const struct raft_entry *entry)

@@ -30,8 +30,9 @@ dates_now() { # PATH command...: the command gives the file the present time
 
 world 3
 start_wrong $((-20 * YEAR_NS))
-wait_until 10 says "file times are .* behind"
-ok "status reports file times in the past" $?
+expect_fault DATE_GUESSED ''
+wait_until 10 says "the date, .* is a guess"
+ok "status calls a date long before this release a guess" $?
 touch "$W/corrected"
 wait_until 20 dates_now /f put
 ok "they step forward when the clocks are corrected" $?

@@ -35,7 +35,7 @@ disruptions_of() { cli "$1" clock tracking | awk '$1 == "disruptions" { print $2
 pages_at() { # seconds N...
 	local n
 	for n in "${@:2}"; do
-		cli "$n" clock tracking | grep -Eq 'quality +SYNCED' &&
+		cli "$n" clock tracking | grep -Eq "quality +${quality:-SYNCED}" &&
 			kernel "$n" show | awk -v at="$1" -v lead="$(metric "$n" host_offset_seconds)" \
 				'{ good = ($1 - lead - at) ^ 2 < 4 } END { exit !good }' || return 1
 	done
@@ -54,13 +54,13 @@ world 5
 extra_conf='' node_conf 5 >"$W/n5/raftfs.conf"
 
 start_alone 1 2 3
-wait_until 20 pages_at $WRONG_S 1 2 3
-ok "three of five hosts begin at their median" $?
+quality=HOLDOVER wait_until 20 pages_at $WRONG_S 1 2 3
+ok "three of five hosts begin at their median, which is a guess" $?
 disruptions=$(disruptions_of 2) epoch=$(metric 2 epoch)
 restart_alone 3
 start_alone 4
-wait_until 20 pages_at $WRONG_S 3 4
-ok "two against two change nothing" $?
+quality=HOLDOVER wait_until 20 pages_at $WRONG_S 3 4 && clocks_at $RIGHT_S 3 4
+ok "two against two change nothing, and set no clock" $?
 start_alone 5
 wait_until 20 all_at $RIGHT_S
 ok "the last host makes a right majority, and all pages and steered clocks follow" $?

@@ -96,7 +96,7 @@ wait_until 30 serving 1 && (($(new_file_s new) >= old_s))
 ok "a new file is not dated before an old one" $?
 
 reboot_alone 3 $((7 * DAY_S))
-wait_until 30 shows 3 tracking 'would not serve their time by NTP' &&
+wait_until 30 shows 3 tracking 'date is a guess' &&
 	keeps_for 2 is_near 3 $((UTC_S + 7 * DAY_S))
 ok "a follower with a battery clock is not set back to that date" $?
 

@@ -85,8 +85,6 @@ static void clocks_that_were_kept_or_set_are(void **state)
 	       EVIDENCE_MAJORITY, -5, EVIDENCE_LEAST_NS);
 	expect(WEIGH(3, CLOCK(SET, -5), CLOCK(SET, -5), CLOCK(STEERED, 0)),
 	       EVIDENCE_WORD, -5, EVIDENCE_LEAST_NS);
-	expect(WEIGH(3, CLOCK(SET, -5), CLOCK(LOST, 0), CLOCK(LOST, 0)),
-	       EVIDENCE_HOST, -5, AT(-1));
 }
 
 static void an_undone_setting_counts_only_with_others_like_it(void **state)
@@ -104,17 +102,24 @@ static void an_undone_setting_counts_only_with_others_like_it(void **state)
 		AT(0)));
 }
 
-static void one_clock_counts_when_no_other_can_tell_a_date(void **state)
+static void one_clock_gives_only_a_guess(void **state)
 {
-	const struct evidence_verdict open =
-		WEIGH(3, CLOCK(BOOTED, 8), CLOCK(LOST, 0));
+	const struct evidence_verdict alone =
+		WEIGH(3, CLOCK(SET, 8), CLOCK(LOST, 0), CLOCK(BOOTED, -90));
+	const struct evidence_verdict tie =
+		WEIGH(3, CLOCK(BOOTED, 8), CLOCK(LOST, 0), CLOCK(BOOTED, 0));
+	const struct evidence_verdict both =
+		WEIGH(3, CLOCK(BOOTED, 8), CLOCK(LOST, 0), CLOCK(BOOTED, 8));
 
 	(void)state;
-	expect(WEIGH(3, CLOCK(BOOTED, 8), CLOCK(LOST, 0), CLOCK(BOOTED, -90)),
-	       EVIDENCE_HOST, 8, AT(-1));
-	assert_int_equal(open.rank, EVIDENCE_NONE);
-	assert_true(interval_contains(open.date, AT(0)));
-	assert_int_equal(open.guess_ns, AT(8));
+	assert_int_equal(alone.rank, EVIDENCE_NONE);
+	assert_true(interval_contains(alone.date, AT(0)));
+	assert_int_equal(alone.guess_ns, AT(8));
+	assert_false(evidence_backs(&alone, AT(8)));
+	assert_false(evidence_backs(&tie, AT(0)));
+	assert_false(evidence_backs(&tie, AT(8)));
+	assert_false(evidence_backs(&both, AT(0)));
+	assert_true(evidence_backs(&both, AT(8)));
 }
 
 static void no_clock_is_believed_a_year_before_the_release(void **state)
@@ -179,8 +184,7 @@ int main(void)
 		cmocka_unit_test(
 			an_undone_setting_counts_only_with_others_like_it),
 		cmocka_unit_test(clocks_that_were_kept_or_set_are),
-		cmocka_unit_test(
-			one_clock_counts_when_no_other_can_tell_a_date),
+		cmocka_unit_test(one_clock_gives_only_a_guess),
 		cmocka_unit_test(
 			no_clock_is_believed_a_year_before_the_release),
 		cmocka_unit_test(steered_clocks_tell_the_date_but_no_fine_time),

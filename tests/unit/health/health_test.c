@@ -601,6 +601,26 @@ static void most_clocks_against_the_date_get_both_cures(void **state)
 	}
 }
 
+static void a_guess_is_one_fault_that_sets_no_clock(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	for (size_t asked = 0; asked < 3; asked++) {
+		draw(&s);
+		for (size_t i = 0; i < 3; i++) {
+			s.clocks[i].quality = (char *)"HOLDOVER";
+			s.clocks[i].date_is_guess = true;
+		}
+		check_dates(&s, asked, (int[]){0, -5, 5}, &verdict);
+		assert_int_equal(verdict.fault_count, 1);
+		assert_int_equal(verdict.faults[0].code, FAULT_DATE_GUESSED);
+		assert_non_null(
+			strstr(verdict.faults[0].next, "raftfs clock set"));
+	}
+}
+
 static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
 {
 	(void)state;
@@ -1735,6 +1755,7 @@ int main(void)
 			a_drift_is_the_nodes_own_before_all_sources_prove_it),
 		cmocka_unit_test(every_node_names_the_one_wrong_clock),
 		cmocka_unit_test(most_clocks_against_the_date_get_both_cures),
+		cmocka_unit_test(a_guess_is_one_fault_that_sets_no_clock),
 		cmocka_unit_test(a_drift_against_a_reference_is_the_nodes_own),
 		cmocka_unit_test(an_election_is_no_quorum_for_now),
 		cmocka_unit_test(

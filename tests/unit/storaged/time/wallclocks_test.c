@@ -178,8 +178,6 @@ static void the_error_includes_the_bound_of_the_reference(void **state)
 
 #define AHEAD_S 900
 
-static int64_t guessed_ns;
-
 /* The pretended raftd writes its page anew for each entry, without an epoch. */
 static void put_stamps_ahead(struct trio_node *leader)
 {
@@ -189,7 +187,6 @@ static void put_stamps_ahead(struct trio_node *leader)
 	cons.epoch = 1;
 	cons.epoch_raw_ns = clock_raw_ns();
 	cons.epoch_ts_ns = clock_wall_ns() + AHEAD_S * NS_PER_SEC;
-	cons.epoch_guessed_ns = guessed_ns;
 	conspage_write(leader->cons_page, &cons);
 }
 
@@ -231,9 +228,8 @@ static void restart_wallclocks(struct storaged *s)
 	assert_non_null(s->wallclocks);
 }
 
-/* File time is AHEAD_S ahead of all wall clocks. A cold start has guessed the
- * last guessed_s of it. */
-static bool steps_back(enum evidence_worth worth, int64_t guessed_s)
+/* File time is AHEAD_S ahead of all wall clocks. */
+static bool steps_back(enum evidence_worth worth)
 {
 	struct trio *trio = trio_new(3);
 
@@ -245,7 +241,6 @@ static bool steps_back(enum evidence_worth worth, int64_t guessed_s)
 		clockpage_write(trio->nodes[i].clock_page,
 				&(struct clock_sample){.date.worth = worth});
 	}
-	guessed_ns = guessed_s * NS_PER_SEC;
 	rounds_end_raw_ns = clock_raw_ns() + 2 * NS_PER_SEC;
 	trio_until(trio, have_rounds_ended);
 	const bool has = has_stepped_back(trio);
@@ -257,9 +252,8 @@ static bool steps_back(enum evidence_worth worth, int64_t guessed_s)
 static void a_boot_lets_no_clock_step_file_time_behind_the_log(void **state)
 {
 	(void)state;
-	assert_false(steps_back(EVIDENCE_BOOTED, 60));
-	assert_true(steps_back(EVIDENCE_BOOTED, 2 * AHEAD_S));
-	assert_true(steps_back(EVIDENCE_KEPT, 0));
+	assert_false(steps_back(EVIDENCE_BOOTED));
+	assert_true(steps_back(EVIDENCE_KEPT));
 }
 
 int main(void)

@@ -207,7 +207,7 @@ static void better_clocks_move_a_confirmed_date(void **state)
 	end();
 }
 
-static void one_battery_outweighs_two_lost_dates(void **state)
+static void one_battery_among_lost_dates_gives_a_guess(void **state)
 {
 	(void)state;
 	begin(3, 4);
@@ -215,8 +215,7 @@ static void one_battery_outweighs_two_lost_dates(void **state)
 	boot(1, IN_1970);
 	mesh_run(mesh, 10 * S);
 	boot(2, 0);
-	assert_true(settles_at(0));
-	assert_false(is_open(0));
+	assert_true(settles_at(0) && is_open(0));
 	end();
 
 	/* Even while the absent host could still differ. */
@@ -611,7 +610,7 @@ int main(void)
 		cmocka_unit_test(nor_do_they_leave_it_to_one_clock),
 		cmocka_unit_test(a_survivor_keeps_the_past),
 		cmocka_unit_test(better_clocks_move_a_confirmed_date),
-		cmocka_unit_test(one_battery_outweighs_two_lost_dates),
+		cmocka_unit_test(one_battery_among_lost_dates_gives_a_guess),
 		cmocka_unit_test(a_saved_date_is_a_floor),
 		cmocka_unit_test(unless_most_clocks_have_passed_their_own),
 		cmocka_unit_test(most_saved_dates_outvote_one),

@@ -46,7 +46,8 @@ static void update(uint32_t index)
 			&host->timeline.peers[host->timeline.peer_count++];
 
 		peer->chosen = true;
-		peer->truechimer = hosts[i].up;
+		peer->truechimer =
+			hosts[i].up && hosts[i].aim.line.epoch == cluster.epoch;
 		peer->stance = index == FOLLOWER
 				       ? standing_for_followers(s, &cluster,
 								&served, raw_ns)
@@ -58,6 +59,7 @@ static void update(uint32_t index)
 	now.raw_ns = now.boot_ns = raw_ns;
 	(void)hostdate_look(&host->date, now);
 	host->aim.line = cluster;
+	own.own_time = timesync_clock_at(&cluster, raw_ns);
 	standing_update(&host->standing, &host->aim, &host->date,
 			&host->timeline, &own);
 }
@@ -137,42 +139,82 @@ static void one_clock_yields_to_a_majority_at_once(void **state)
 	}
 }
 
+static void assert_guess(bool is_guess)
+{
+	for (uint32_t i = 0; i <= NODES; i++) {
+		if (!hosts[i].up)
+			continue;
+		assert_int_equal(hosts[i].aim.is_guess, is_guess);
+		assert_int_equal(hosts[i].aim.wait.ns == AIM_FOR_EVER,
+				 is_guess);
+	}
+}
+
 static void a_tie_waits_for_the_absent_node_in_either_direction(void **state)
 {
 	(void)state;
 	for (int64_t by_ns = -HOUR; by_ns <= HOUR; by_ns += 2 * HOUR) {
 		begin(0, by_ns, DOWN, by_ns);
-		WAITS(1, STANDING_PATIENCE_NS);
-		WAITS(FOLLOWER, STANDING_PATIENCE_NS);
+		assert_guess(true);
 		hosts[0].date.follows = true;
 		exchange();
 		assert_int_equal(hosts[0].date.record.saved_ns, 0);
 		boot(2, by_ns);
 		exchange();
-		WAITS(1, AIM_FOR_EVER);
+		assert_guess(true);
+		boot(2, 0);
+		exchange();
+		assert_guess(false);
 	}
 	begin(0, 5 * S, DOWN, 0);
+	assert_guess(false);
 	WAITS(1, STANDING_BRIEF_NS);
 }
 
-static void clocks_behind_the_log_yield_to_its_time(void **state)
+static void a_date_without_a_majority_of_clocks_is_a_guess(void **state)
 {
 	(void)state;
 	begin(LOST, LOST, LOST, LOST);
-	WAITS(0, 0);
-	WAITS(FOLLOWER, 0);
-	begin(0, 0, DOWN, 0);
-	set_clock(1, LOST);
-	WAITS(1, STANDING_BRIEF_NS);
+	assert_guess(true);
+	begin(0, LOST, LOST, HOUR);
+	assert_guess(true);
+	begin(0, HOUR, LOST, 0);
+	assert_guess(true);
+	assert_non_null(strstr(hosts[1].aim.wait.why, "raftfs clock set"));
+	/* As after a short power cut. */
+	begin(20 * S, 20 * S, LOST, 0);
+	assert_guess(true);
 }
 
-static void no_clock_is_set_back_to_a_time_without_evidence(void **state)
+static void a_cluster_keeps_its_date_when_nodes_go_away(void **state)
 {
 	(void)state;
-	begin(LOST, LOST, DOWN, HOUR);
-	WAITS(FOLLOWER, AIM_FOR_EVER);
-	begin(LOST, HOUR, DOWN, 0);
-	WAITS(1, AIM_FOR_EVER);
+	begin(0, 0, 0, 0);
+	boot(2, DOWN);
+	boot(1, LOST);
+	exchange();
+	assert_guess(false);
+	boot(0, -HOUR);
+	exchange();
+	assert_guess(false);
+	WAITS(0, 0);
+}
+
+static void a_cold_start_sets_no_surviving_clock_back(void **state)
+{
+	(void)state;
+	begin(0, 0, 0, 0);
+	hosts[0].date.follows = true;
+	exchange();
+	assert_int_equal(hosts[0].date.record.worth, EVIDENCE_STEERED);
+	cluster.epoch++;
+	cluster.offset_ns -= HOUR;
+	served = cluster;
+	boot(2, DOWN);
+	boot(1, LOST);
+	exchange();
+	assert_guess(true);
+	assert_int_equal(hosts[0].date.record.worth, EVIDENCE_KEPT);
 }
 
 static void clocks_that_were_set_make_a_majority(void **state)
@@ -182,7 +224,7 @@ static void clocks_that_were_set_make_a_majority(void **state)
 	set_clock(0, LOST);
 	WAITS(0, STANDING_BRIEF_NS);
 	set_clock(1, LOST);
-	WAITS(0, AIM_FOR_EVER);
+	WAITS(0, STANDING_PATIENCE_NS);
 	facts.steps++;
 	jump(LOST);
 	WAITS(0, 0);
@@ -211,7 +253,7 @@ static void a_word_that_stands_outranks_all_clocks(void **state)
 	WAITS(0, AIM_FOR_EVER);
 	facts.word = SHIFTLINE_WORD_HELD;
 	exchange();
-	WAITS(0, 0);
+	assert_guess(false);
 	WAITS(FOLLOWER, 0);
 }
 
@@ -221,7 +263,6 @@ static void one_node_with_utc_outranks_the_clocks_of_two(void **state)
 	begin(0, HOUR, HOUR, 0);
 	WAITS(1, AIM_FOR_EVER);
 	hosts[0].aim.kind = AIM_UTC;
-	facts.fallback = &cluster;
 	exchange();
 	WAITS(1, 0);
 }
@@ -263,12 +304,10 @@ static void a_tie_of_all_hosts_of_a_mesh_steps_no_clock(void **state)
 	begin(0, HOUR, DOWN, HOUR);
 	facts.meshed = facts.open = true;
 	exchange();
-	WAITS(1, STANDING_PATIENCE_NS);
+	assert_guess(true);
 	boot(2, LOST);
 	exchange();
-	WAITS(1, AIM_FOR_EVER);
-	WAITS(FOLLOWER, AIM_FOR_EVER);
-	assert_non_null(strstr(hosts[1].aim.wait.why, "raftfs clock set"));
+	assert_guess(true);
 }
 
 static void the_open_date_of_a_mesh_ends_no_vote(void **state)
@@ -290,9 +329,10 @@ int main(void)
 		cmocka_unit_test(one_clock_yields_to_a_majority_at_once),
 		cmocka_unit_test(
 			a_tie_waits_for_the_absent_node_in_either_direction),
-		cmocka_unit_test(clocks_behind_the_log_yield_to_its_time),
 		cmocka_unit_test(
-			no_clock_is_set_back_to_a_time_without_evidence),
+			a_date_without_a_majority_of_clocks_is_a_guess),
+		cmocka_unit_test(a_cluster_keeps_its_date_when_nodes_go_away),
+		cmocka_unit_test(a_cold_start_sets_no_surviving_clock_back),
 		cmocka_unit_test(clocks_that_were_set_make_a_majority),
 		cmocka_unit_test(one_node_with_utc_outranks_the_clocks_of_two),
 		cmocka_unit_test(only_the_word_ends_a_setting),

@@ -23,7 +23,6 @@ struct run {
 	struct wallsteer steer;
 	struct filetime time;
 	struct wallsteer_round rules;
-	int64_t past_shift_ns;
 	int64_t age_ns;
 	int64_t wall_ns, wall_ppb; /* the majority less the stamps */
 	int64_t noise_ns;
@@ -37,7 +36,6 @@ static struct run new_run(int64_t wall_ppb, bool of_reference)
 {
 	struct run run = {
 		.rules = {.of_reference = of_reference},
-		.past_shift_ns = INT64_MAX,
 		.wall_ppb = wall_ppb,
 		.round_ns = ROUND_NS,
 		.noise_ns = of_reference ? 100 * NS_PER_US : NS_PER_MS,
@@ -65,8 +63,7 @@ static struct wallvote_verdict
 weigh(const struct run *run, const struct wallvote *votes, uint32_t count)
 {
 	return wallvote_weigh(&(struct wallvote_round){votes, count, 3,
-						       START_NS + run->age_ns,
-						       run->past_shift_ns},
+						       START_NS + run->age_ns},
 			      &run->time);
 }
 
@@ -166,33 +163,17 @@ static void clocks_that_were_set_tell_no_rate(void **state)
 	assert_int_equal(run.time.line.steps, 0);
 }
 
-static void a_majority_only_undoes_the_jump_of_a_cold_start(void **state)
+static void booted_clocks_never_step_the_date_back(void **state)
 {
 	struct run run = new_run(0, false);
 
 	(void)state;
 	run.wall_ns = -2 * DAY_NS;
 	vote(&run);
-	run.past_shift_ns = -HOUR_NS;
-	vote(&run);
 	assert_int_equal(run.orders, 0);
-	run.past_shift_ns = -3 * DAY_NS;
-	vote(&run);
-	assert_true(llabs(run.time.shift_ns + 2 * DAY_NS) <= NS_PER_MS);
 }
 
-static void a_small_wrong_guess_is_undone_too(void **state)
-{
-	struct run run = new_run(0, false);
-
-	(void)state;
-	run.wall_ns = -5 * NS_PER_SEC;
-	run.past_shift_ns = -HOUR_NS;
-	vote(&run);
-	assert_true(llabs(run.time.shift_ns - run.wall_ns) <= NS_PER_MS);
-}
-
-static void the_rate_does_not_count_a_power_cut(void **state)
+static void a_downtime_is_added_once(void **state)
 {
 	struct run run = new_run(50000, false);
 	struct filetime_order order;
@@ -200,16 +181,14 @@ static void the_rate_does_not_count_a_power_cut(void **state)
 	(void)state;
 	pass(&run, DAY_NS);
 	const int64_t shift_ns = run.time.shift_ns;
-	const int64_t ts_ns = START_NS + 8 * DAY_NS;
-	struct filetime time = filetime_enter_epoch(run.time, 7 * DAY_NS);
+	const int64_t ts_ns = START_NS + run.age_ns + 1;
+	struct filetime time = filetime_enter_epoch(run.time, 1);
 
-	assert_false(wallsteer_after_cold_start(time, ts_ns, 0, &order));
-	assert_true(
-		wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
+	assert_false(wallsteer_add_downtime(time, ts_ns, 0, &order));
+	assert_true(wallsteer_add_downtime(time, ts_ns, 7 * DAY_NS, &order));
 	assert_int_equal(filetime_steer(&time, ts_ns, &order), RFS_ERR_OK);
-	assert_true(llabs(time.shift_ns - shift_ns) < NS_PER_MS);
-	assert_false(
-		wallsteer_after_cold_start(time, ts_ns, 7 * DAY_NS, &order));
+	assert_true(llabs(time.shift_ns - shift_ns - 7 * DAY_NS) < NS_PER_MS);
+	assert_false(wallsteer_add_downtime(time, ts_ns, 7 * DAY_NS, &order));
 }
 
 static const int64_t odd_ppb[] = {480000,    -500000,	900000,
@@ -327,11 +306,9 @@ int main(void)
 		cmocka_unit_test(a_leader_with_a_wrong_utc_moves_nothing),
 		cmocka_unit_test(nor_does_it_when_only_one_other_node_votes),
 		cmocka_unit_test(a_new_leader_keeps_the_rate_without_votes),
-		cmocka_unit_test(a_small_wrong_guess_is_undone_too),
-		cmocka_unit_test(the_rate_does_not_count_a_power_cut),
+		cmocka_unit_test(a_downtime_is_added_once),
 		cmocka_unit_test(clocks_that_were_set_tell_no_rate),
-		cmocka_unit_test(
-			a_majority_only_undoes_the_jump_of_a_cold_start),
+		cmocka_unit_test(booted_clocks_never_step_the_date_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

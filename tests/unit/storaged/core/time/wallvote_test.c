@@ -47,7 +47,7 @@ static int64_t hold_round(struct leader *l, const struct wallvote *votes,
 	const struct wallsteer_round round = {
 		.verdict = wallvote_weigh(
 			&(struct wallvote_round){votes, count, l->voter_count,
-						 l->ts_ns, INT64_MAX},
+						 l->ts_ns},
 			&l->time),
 		.ts_ns = l->ts_ns,
 	};
@@ -292,8 +292,6 @@ static void a_wall_clock_stands_in_only_for_utc_that_never_came(void **state)
 	assert_int_equal(worth_of(host, 900), EVIDENCE_ABSENT);
 	host.age_ns = WALLVOTE_REFERENCE_PATIENCE_NS;
 	assert_int_equal(worth_of(host, 900), EVIDENCE_BOOTED);
-	assert_int_equal(worth_of(host, 20), EVIDENCE_ABSENT);
-	host.steers = true;
 	assert_int_equal(worth_of(host, 20), EVIDENCE_BOOTED);
 	assert_int_equal(worth_of(host, -20), EVIDENCE_ABSENT);
 	host.had_utc = true;
@@ -302,7 +300,7 @@ static void a_wall_clock_stands_in_only_for_utc_that_never_came(void **state)
 	assert_int_equal(worth_of(host, 20), EVIDENCE_SET);
 }
 
-/* Otherwise two raised clocks would outvote the one with a battery. */
+/* Otherwise two raised clocks would be a majority for the saved date. */
 static void a_raised_clock_confirms_no_date(void **state)
 {
 	struct wallvote_host host = {.steers = true, .worth = EVIDENCE_LOST};
