@@ -3,7 +3,8 @@
 # shellcheck source=tests/system/lib/undelete.sh
 . "$(dirname "$0")/../lib/undelete.sh"
 
-pack() { : >"$1/db/packed" && rm "$1/db/refs/loose"; } # directory; as git gc does
+# As git gc does. One process makes both changes, because a start of rm can take longer than a program's work.
+pack() { perl -e 'open(F, ">", "$ARGV[0]/db/packed") && close(F) && unlink("$ARGV[0]/db/refs/loose") or die $!' "$1"; } # directory
 slow_rm() { for name in 1 2 3; do rm "$1/$name" && sleep "$2" || return; done; }  # directory seconds
 during_slow_rm() {                                                                # directory seconds command...
 	slow_rm "$1" "$2" &
