@@ -41,8 +41,12 @@ _Static_assert((int)RFSCLOCK_DISRUPTED == (int)CLOCK_DISRUPTED, "same values");
  * processes before it stops the clocks and starts them after, and what it does
  * in between, on the clock that still runs, takes longer. */
 #define AWAKE_NS (100 * NS_PER_US)
-/* A pause takes no raw time at all, so the counter must be as close. Even the
- * slowest one needs no more than the shortest pause for these cycles. */
+/* In a virtual machine, readings share only for so long a look at the counter.
+ * A pause takes more raw time: the hypervisor hands work from thread to thread
+ * several times after it has stopped the guest and before it saves the clock,
+ * and again after it has put the clock back. */
+#define COUNTED_NS (5 * NS_PER_US)
+/* Even the slowest counter needs no more than the shortest pause for these. */
 #define AWAKE_CYCLES (PAUSE_GAP_MIN_NS / NS_PER_MS * PAUSE_KHZ_MIN)
 
 /* Pages that were superseded: another thread may still be reading them. */
@@ -65,7 +69,9 @@ struct rfsclock {
 	/* The last look that found no suspend and no pause. */
 	_Atomic int64_t awake_raw_ns;
 	_Atomic uint64_t awake_cycles;
-	bool sees_pauses;
+	/* Readings within quiet_ns after quiet_raw_ns need no look at all. */
+	_Atomic int64_t quiet_raw_ns;
+	uint64_t quiet_ns;
 	atomic_bool use_tsc;
 	atomic_bool alien;    /* raw is not the page's, says the TSC */
 	pthread_mutex_t lock; /* of all below */
@@ -211,7 +217,8 @@ int rfsclock_open(const char *path, struct rfsclock **clock)
 	atomic_init(&made->raw_seq, NO_SEQ);
 	atomic_init(&made->kept_asof_ns, INT64_MIN);
 	atomic_init(&made->awake_raw_ns, INT64_MIN / 2);
-	made->sees_pauses = clock_sees_pauses();
+	atomic_init(&made->quiet_raw_ns, INT64_MIN / 2);
+	made->quiet_ns = clock_sees_pauses() ? COUNTED_NS : AWAKE_NS;
 	atomic_init(&made->use_tsc, tsc_is_invariant());
 	pthread_mutex_init(&made->lock, NULL);
 	*clock = made;
@@ -443,10 +450,8 @@ static inline bool still(const struct rfsclock *clock,
 	       LIKELY(!SEQLOCK_GET(page->head.superseded));
 }
 
-static __attribute__((noinline)) bool is_awake(struct rfsclock *clock,
-					       const struct clockpage *page,
-					       uint64_t seq, int64_t raw_ns,
-					       uint64_t cycles)
+static bool look_for_sleep(struct rfsclock *clock, const struct clockpage *page,
+			   uint64_t seq, int64_t raw_ns, uint64_t cycles)
 {
 	const int64_t slept_ns = SEQLOCK_GET(page->slept_ns);
 	const struct pause_mark mark = {
@@ -469,6 +474,23 @@ static __attribute__((noinline)) bool is_awake(struct rfsclock *clock,
 	return true;
 }
 
+static __attribute__((noinline)) bool is_awake(struct rfsclock *clock,
+					       const struct clockpage *page,
+					       uint64_t seq, int64_t raw_ns)
+{
+	const uint64_t cycles = clock_sees_pauses() ? tsc_read_unordered() : 0;
+	const bool has_looked =
+		(uint64_t)(raw_ns - SEQLOCK_GET(clock->awake_raw_ns)) <
+			AWAKE_NS &&
+		cycles - SEQLOCK_GET(clock->awake_cycles) < AWAKE_CYCLES;
+
+	if (!has_looked && !look_for_sleep(clock, page, seq, raw_ns, cycles))
+		return false;
+	atomic_store_explicit(&clock->quiet_raw_ns, raw_ns,
+			      memory_order_relaxed);
+	return true;
+}
+
 /* Raw stood still during a suspend or a pause: an age on it would be too short.
  * (The TSC either went on, and is right, or started again, and is beyond the
  * line.) */
@@ -477,13 +499,10 @@ static inline bool was_awake(struct rfsclock *clock,
 			     const struct timespec *raw)
 {
 	int64_t raw_ns = raw->tv_sec * NS_PER_SEC + raw->tv_nsec;
-	int64_t looked_ns = SEQLOCK_GET(clock->awake_raw_ns);
-	uint64_t cycles = clock->sees_pauses ? tsc_read_unordered() : 0;
+	int64_t looked_ns = SEQLOCK_GET(clock->quiet_raw_ns);
 
-	return LIKELY((uint64_t)(raw_ns - looked_ns) < AWAKE_NS &&
-		      cycles - SEQLOCK_GET(clock->awake_cycles) <
-			      AWAKE_CYCLES) ||
-	       is_awake(clock, page, seq, raw_ns, cycles);
+	return LIKELY((uint64_t)(raw_ns - looked_ns) < clock->quiet_ns) ||
+	       is_awake(clock, page, seq, raw_ns);
 }
 
 static __attribute__((noinline)) int

@@ -19,13 +19,16 @@
 #define RATE_WIDTHS	  256
 #define RATE_READINGS_MAX 2000
 #define RATE_TRIES	  5
+/* The watch ends if so many looks in a row find no rate. */
+#define FAILURES_MAX 3
 
 enum watching { WATCHING_UNKNOWN, WATCHING_OFF, WATCHING_ON };
 
 static _Atomic enum watching watching;
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of `watch` */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of these two */
 static struct pause_watch watch;
+static int failure_count;
 
 /* Copies for readers without the lock. looked_cycles is stored last. */
 static _Atomic int64_t paused_ns;
@@ -134,8 +137,12 @@ static bool look(void)
 	if (read_pair(&now) == UINT64_MAX)
 		return false;
 	const int64_t suspended_ns = clock_suspended_ns();
-	const uint32_t khz = pause_watch_fits(&watch, &now) ? 0 : measure_khz();
+	const uint32_t khz =
+		pause_watch_fits(&watch, &now) ? watch.khz : measure_khz();
 
+	failure_count = khz == 0 ? failure_count + 1 : 0;
+	if (failure_count >= FAILURES_MAX)
+		watching = WATCHING_OFF;
 	if (llabs(suspended_ns - now.suspended_ns) > CLOCK_SLEEP_UNSEEN_NS)
 		now.suspended_ns = suspended_ns;
 	pause_watch_look(&watch, &now, khz != 0 ? khz : watch.khz);
@@ -145,9 +152,8 @@ static bool look(void)
 
 int64_t clock_paused_ns(void)
 {
-	if (!clock_sees_pauses())
-		return 0;
-	if (tsc_read_unordered() - looked_cycles >= quiet_cycles) {
+	if (clock_sees_pauses() &&
+	    tsc_read_unordered() - looked_cycles >= quiet_cycles) {
 		lock_watch();
 		(void)look();
 		unlock_watch();

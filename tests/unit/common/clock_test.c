@@ -64,7 +64,7 @@ static void leases_count_a_suspend_but_no_slew(void **state)
 	assert_true(passed_ns < clock_raw_ns() - raw_ns + 11 * NS_PER_SEC);
 }
 
-#define PAUSE_NS (3 * PAUSE_GAP_MIN_NS / 2)
+#define PAUSE_NS (2 * PAUSE_GAP_MIN_NS)
 
 /* This test's clock_gettime() is a system call, so it needs no counter. */
 static void a_process_without_the_counter_reads_its_clocks(void **state)
@@ -121,6 +121,23 @@ static void a_preempted_reader_sees_no_pause(void **state)
 	preempted_us = 0;
 }
 
+/* A simulator's clock stands still while the process computes. */
+static void a_clock_that_leaves_the_counter_ends_the_watch(void **state)
+{
+	(void)state;
+	frozen_raw_ns = clock_raw_ns() + NS_PER_SEC;
+	for (int i = 0; i < 10; i++) {
+		frozen_raw_ns += NS_PER_SEC;
+		(void)clock_pause_mark();
+	}
+	const int64_t paused_ns = clock_paused_ns();
+
+	usleep(PAUSE_NS / NS_PER_US);
+	assert_int_equal(clock_paused_ns(), paused_ns);
+	assert_int_equal(clock_pause_mark().khz, 0);
+	frozen_raw_ns = 0;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -135,6 +152,8 @@ int main(void)
 		cmocka_unit_test(short_suspends_add_up),
 		cmocka_unit_test(leases_count_a_suspend_but_no_slew),
 		cmocka_unit_test(an_unknown_past_tells_nothing),
+		cmocka_unit_test(
+			a_clock_that_leaves_the_counter_ends_the_watch),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,6 +14,7 @@ static int64_t suspended_ns;
 static int64_t stood_still_ns;
 /* If not 0, a reading of the raw clock is preempted for so long, and halves it. */
 static useconds_t preempted_us;
+static int64_t frozen_raw_ns; /* if not 0, what the raw clock shows */
 /* Seconds that a time daemon has added to CLOCK_MONOTONIC and
  * CLOCK_BOOTTIME. */
 static time_t slewed_s;
@@ -58,6 +59,8 @@ int clock_gettime(clockid_t id, struct timespec *now)
 	}
 	if (status == 0 && (id == CLOCK_MONOTONIC || id == CLOCK_BOOTTIME))
 		now->tv_sec += slewed_s;
+	if (id == CLOCK_MONOTONIC_RAW && frozen_raw_ns != 0)
+		*now = units_to_timespec(frozen_raw_ns);
 	return (int)status;
 }
 

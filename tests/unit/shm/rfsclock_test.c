@@ -213,7 +213,7 @@ static void there_is_no_bound_right_after_a_suspend(void **state)
 	}
 }
 
-/* No raw time passes between the two readings. */
+/* Less raw time passes between the two readings than in any suspend. */
 static void there_is_no_bound_right_after_a_pause(void **state)
 {
 	struct fixture *f = *state;
@@ -227,6 +227,7 @@ static void there_is_no_bound_right_after_a_pause(void **state)
 			assert_int_equal(rfsclock_now(f->clock, &now), 0);
 		assert_int_equal(now.quality, RFSCLOCK_SYNCED);
 		pause_for(2 * PAUSE_GAP_MIN_NS);
+		stood_still_ns -= 5 * NS_PER_US; /* as a real one takes */
 		assert_int_equal(rfsclock_now(f->clock, &now), 0);
 		assert_int_equal(now.quality, RFSCLOCK_DISRUPTED);
 		assert_int_equal(rfsclock_timeline(f->clock, &now), 0);
