@@ -93,47 +93,19 @@ int64_t clock_suspended_ns(void)
 }
 
 /* An interrupted reading proves neither answer, and is repeated. */
-static bool is_suspended_beyond(int64_t known_ns)
+bool clock_suspended_since(int64_t suspended_ns)
 {
+	if (suspended_ns == 0)
+		return false;
 	for (int i = 0; i < PAIRS_MAX; i++) {
 		int64_t boot_ns, most_ns;
 
 		if (!read_most(&boot_ns, &most_ns) ||
-		    most_ns - known_ns <= CLOCK_SLEEP_UNSEEN_NS)
+		    most_ns - suspended_ns <= CLOCK_SLEEP_UNSEEN_NS)
 			return false;
-		if (read_least_ns(boot_ns) - known_ns > CLOCK_SLEEP_UNSEEN_NS)
+		if (read_least_ns(boot_ns) - suspended_ns >
+		    CLOCK_SLEEP_UNSEEN_NS)
 			break;
 	}
 	return true;
-}
-
-bool clock_suspended_since(int64_t suspended_ns)
-{
-	return suspended_ns != 0 && is_suspended_beyond(suspended_ns);
-}
-
-int64_t clock_slept_ns(void)
-{
-	return clock_suspended_ns() + clock_paused_ns();
-}
-
-bool clock_slept_since(int64_t slept_ns)
-{
-	return slept_ns != 0 &&
-	       is_suspended_beyond(slept_ns - clock_paused_ns());
-}
-
-int64_t clock_slept_steady_ns(void)
-{
-	static _Atomic int64_t known_ns = INT64_MIN;
-	int64_t was_ns = known_ns;
-
-	if (was_ns != INT64_MIN && !clock_slept_since(was_ns))
-		return was_ns;
-	const int64_t slept_ns = clock_slept_ns();
-
-	while (was_ns < slept_ns &&
-	       !atomic_compare_exchange_weak(&known_ns, &was_ns, slept_ns))
-		continue;
-	return known_ns;
 }

@@ -13,7 +13,7 @@ MUTANTS = {
                       '|| is_from_before_suspend(&sample, pages->slept_ns)',
                       ''),
     # A pause of the virtual machine (I7c).
-    'guest-unseen': ('common/os/clock.c', 'slept_ns - clock_paused_ns()', 'slept_ns'),
+    'guest-unseen': ('common/os/clock_slept.c', 'slept_ns - clock_paused_ns()', 'slept_ns'),
     'guest-lease': ('shm/lease.c', 'clock_paused_since(&clock.pause, now_ns)', 'false'),
     'guest-raft': ('raftd/pages.c', 'paused_ns != pages->paused_ns', 'false'),
     'guest-raft-clock': ('raftd/pages.c', 'clock_paused_since(&sample.pause, now->raw_ns)', 'false'),

@@ -1,4 +1,5 @@
-/* This process's watch for pauses of the virtual machine (common/pause.h). */
+/* The time that the raw clock has missed: the kernel's count of suspends, and
+ * this process's watch for pauses of the virtual machine (common/pause.h). */
 #include <pthread.h>
 #include <sched.h>
 #include <stdatomic.h>
@@ -183,4 +184,33 @@ bool clock_paused_since(const struct pause_mark *mark, int64_t raw_ns)
 
 	unlock_watch();
 	return paused;
+}
+
+int64_t clock_slept_ns(void)
+{
+	return clock_suspended_ns() + clock_paused_ns();
+}
+
+bool clock_slept_since(int64_t slept_ns)
+{
+	if (slept_ns == 0)
+		return false;
+	const int64_t suspended_ns = slept_ns - clock_paused_ns();
+
+	return clock_suspended_since(suspended_ns != 0 ? suspended_ns : 1);
+}
+
+int64_t clock_slept_steady_ns(void)
+{
+	static _Atomic int64_t known_ns = INT64_MIN;
+	int64_t was_ns = known_ns;
+
+	if (was_ns != INT64_MIN && !clock_slept_since(was_ns))
+		return was_ns;
+	const int64_t slept_ns = clock_slept_ns();
+
+	while (was_ns < slept_ns &&
+	       !atomic_compare_exchange_weak(&known_ns, &was_ns, slept_ns))
+		continue;
+	return known_ns;
 }
