@@ -5,7 +5,7 @@ STEER = 'storaged/core/time/wallsteer.c'
 
 MUTANTS = {
     'filetime-majority': (VOTE, '.host_count = round->voter_count,', '.host_count = round->count,'),
-    'filetime-past': (VOTE, 'MIN(round->past_shift_ns, c->shift_ns)', '-round->ts_ns'),
+    'filetime-past': (VOTE, 'units_add_sat(round->ts_ns, c->shift_ns)', '0'),
     'filetime-steered': (VOTE, 'vote->worth == EVIDENCE_STEERED &&', 'false &&'),
     'filetime-old-setting': (VOTE, 'vote->set_ts_ns <= c->word_ts_ns', 'false'),
     'filetime-utc': (VOTE, 'return has_utc;', 'return has_utc && false;'),
@@ -15,7 +15,7 @@ MUTANTS = {
                            'weigh(&c, shows_word, NULL).rank < EVIDENCE_UTC'),
     'filetime-held-set': (VOTE, 'all.rank < EVIDENCE_WORD &&', ''),
     'filetime-held-turn': (STEER, 'shiftline_mark_ppb(ppb, shiftline_word(line))', 'ppb'),
-    'filetime-word-steps': (VOTE, 'all.rank == EVIDENCE_WORD ||', ''),
+    'filetime-word-steps': (VOTE, 'all.rank == EVIDENCE_WORD ?', 'false ?'),
     'filetime-kept-slews': (STEER, 'shift_ns - verdict->slewed_ns', 'shift_ns - EVIDENCE_SAME_NS'),
     'filetime-raised': (VOTE, 'host->worth == EVIDENCE_LOST', 'false'),
     'filetime-epoch': ('storaged/core/time/entrytime.c',
@@ -52,11 +52,9 @@ for test, table in {
                         'cons.last_index > state->applied_index', 'false'),
     },
     'raftd/present_test': {
-        'filetime-first': ('raftd/core/present.c', 'raft->now.utc_ns == 0 && agreed_ns', 'false && agreed_ns'),
+        'filetime-first': ('raftd/core/present.c', ': reached_by_wall_ns(raft);', ': by_wall_ns(raft);'),
     },
     'storaged/core/time/wallsteer_test': {
-        'filetime-undo': (VOTE, 'MIN(round->past_shift_ns, c->shift_ns)', 'c->shift_ns'),
-        'filetime-guess': (VOTE, 'verdict.most.high_ns >= round->past_shift_ns', 'false'),
         'filetime-cut-once': (STEER, 'line->origin_ts_ns < began_ts_ns &&', 'began_ts_ns != 0 &&'),
         'filetime-turn': (STEER, 'if (needs_turn', 'if (false && needs_turn'),
         'filetime-own': (STEER, 'return interval_is_empty(both) ?', 'return interval_is_empty(both) && false ?'),

@@ -20,7 +20,6 @@ MUTANTS = {
     'meshdate-one-saved-date-wins': (DATE, 'earlier > d->count / 2', 'earlier > d->count'),
     'meshdate-near-saved-date-loses': (DATE, 'saved_ns - SAVED_APART_NS', 'saved_ns'),
     'meshdate-outvoted-date-stays': (DATE, 'now_ns - excess_ns(d, heard, &verdict, began_ns)', 'now_ns - 0 * excess_ns(d, heard, &verdict, began_ns)'),
-    'meshdate-tie-confirms': (DATE, '!is_tied(d, heard, now_ns)', '(is_tied(d, heard, now_ns) || true)'),
     'meshdate-survivor-loses': (DATE, 'was_confirmed |= r->ballot.saw_past;', ''),
     'meshdate-moves-to-floor': (DATE, 'v->date.high_ns >= v->floor_ns - EVIDENCE_FAR_NS', 'true'),
     'meshdate-stays-in-1970': (DATE, 'to_ns = v->guess_ns;', 'to_ns = now_ns;'),

@@ -47,15 +47,15 @@ BY_UNIT_TEST = {
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
 }
 BY_STANCES = {
-    'stance-impatient': (STANDING, 'llabs(own_ns - time_ns) <= EVIDENCE_FAR_NS', 'true'),
-    'stance-no-majority': (STANDING, '!interval_contains(poll.verdict.date, time_ns)', 'false'),
+    'stance-impatient': (STANDING, 'llabs(own_ns) <= EVIDENCE_FAR_NS ?', 'true ?'),
+    'stance-no-majority': (STANDING, '!interval_contains(most, time_ns)', 'false'),
     'stance-utc': (STANDING, 'peer->stance & HOLDS_UTC', 'false'),
-    'stance-dateless': (STANDING, 'poll->lost && !poll->supported', 'false'),
-    'stance-tie-yields': (STANDING, 'facts->open && poll->complete', 'false'),
-    'stance-unserved': (STANDING, 'count_sources(t, UNSERVED, UNSERVED) == count', 'false'),
+    'stance-stale-date': (STANDING, 'date.low_ns <= time_ns)', 'true)'),
+    'stance-tie-yields': (STANDING, 'return !facts->open;', 'return true;'),
+    'stance-unserved': (STANDING, 'count_sources(t, UNSERVED) == count', 'false'),
     'stance-other-time-served': (STANDING, 'interval_widen(told, EVIDENCE_SAME_NS), time)', 'time, time)'),
-    'stance-cold-start': (STANDING, 'most_sources(t, MOVED, MOVED)', 'true'),
-    'stance-open-mesh': (STANDING, '!s->moved || facts->open', '!s->moved'),
+    'stance-cold-start': (STANDING, 'most_sources(t, MOVED)', 'true'),
+    'stance-open-mesh': (STANDING, 's->moved && s->grade != STANDING_GUESS', 's->moved'),
     'stance-saves-a-guess': (STANDING, 's->grade == STANDING_BACKED && evidence_is_date', 'evidence_is_date'),
 }
 BY_WEIGHING = {

@@ -533,7 +533,9 @@ static void start_site(void)
 	restore_uplink();
 }
 
-/* Through a short cut, the follower and one node may keep their power. */
+/* Through a short cut, the follower and one node may keep their power. A host
+ * that kept a wrong majority's date would refuse the right one by max_change.
+ */
 static void switch_off(bool may_spare)
 {
 	const int64_t for_ns = ONE_OF(30 * S, 300 * S, HOUR, 7 * DAY);
@@ -543,10 +545,9 @@ static void switch_off(bool may_spare)
 
 	site_trace(&site, "%s for %" PRId64 " s",
 		   is_cut ? "no power" : "shut down", (int64_t)(for_ns / S));
-	if (may_spare && for_ns < HOUR) {
+	if (may_spare && so_far.has_evidence && for_ns < HOUR) {
 		spared = (uint32_t)draw(2) << SITE_FOLLOWER;
-		if (site.node_count > 1 && so_far.has_evidence &&
-		    draw(3) == 0 && is_right(node))
+		if (site.node_count > 1 && draw(3) == 0 && is_right(node))
 			spared |= 1u << node;
 	}
 	for (uint32_t i = 0; i < SITE_HOSTS; i++)
