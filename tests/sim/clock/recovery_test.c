@@ -33,8 +33,9 @@ static void on_step(struct site_host *host, int64_t by_ns)
 	steps_back += by_ns < 0;
 }
 
-static void ignore_file(int64_t file_ns)
+static void ignore_file(int64_t stamp_ns, int64_t file_ns)
 {
+	(void)stamp_ns;
 	(void)file_ns;
 }
 
