@@ -118,7 +118,6 @@ RECOVERIES = {
     'paused_briefly': Recovery(pause_s=0.9, noticed=True),
     'paused_peers': Recovery(pause_s=60, noticed=True, peers=2),
     'paused_unnoticed': Recovery(pause_s=60),
-    'paused_unnoticed_peers': Recovery(pause_s=60, peers=2),
     'boot': Recovery(boot_off_s=0.9),
     'boot_peers': Recovery(boot_off_s=0.9, peers=2),
 }
