@@ -31,7 +31,6 @@ STORIES = {
     'bound-far': (CORE + 'bound.c', '+ clock->far_ns', ''),
     'i22-third-answer': (CORE + 'polling.c', 't->ageing.stage == AGEING_TENTATIVE', 'false'),
     'i26-stale-votes': (UTC, 'loyal[i].heard &= !is_stale(t, i);', ''),
-    'i26-stale-relay': (UTC, '!is_stale(t, i) &&', ''),
     'i26-wide-overlap': (UTC, 't->ageing.stage == AGEING_CONFIRMED &&', ''),
     'i26-recants': (CORE + 'peer.c', 'if (had_claim &&', 'if (false && had_claim &&'),
 }

@@ -58,6 +58,15 @@ static void a_liar_that_answers_first_founds_no_bound(void **state)
 	}
 }
 
+static uint32_t count_asked(const struct timesync *t)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		count += t->peers[i].chosen && t->peers[i].misses == 0;
+	return count;
+}
+
 static void a_cut_from_the_leader_costs_no_bound(void **state)
 {
 	(void)state;
@@ -67,6 +76,8 @@ static void a_cut_from_the_leader_costs_no_bound(void **state)
 		mesh_elect(&mesh, 0);
 		mesh_run(&mesh, 30 * NS_PER_SEC);
 		assert_true(mesh_bound_ns(&mesh, 1) < 10 * NS_PER_MS);
+		assert_true(count == 3 ||
+			    2 * count_asked(mesh.nodes[1].timesync) >= count);
 		finish();
 	}
 }
