@@ -22,6 +22,7 @@ STORMS = {
     'i23-opens': (DISPUTE, 'if (party->dissents && may_open(t, peer, raw_ns))', 'if (false)'),
     'i23-old-votes': (DISPUTE, 'peer->claim.valid = false;', ''),
     'i23-covers': (DISPUTE, 'if (!t->dispute.open) return both;', 'return both;'),
+    'i23-covers-all': (DISPUTE, 'if (is_reference(t, peer) && peer->claim.valid &&', 'if (false &&'),
     'i23-not-alone': (UTC, 'peer->truechimer && !t->dispute.open', 'peer->truechimer'),
 }
 STORIES = {

@@ -188,6 +188,12 @@ void dispute_drop(struct timesync *t)
 	}
 }
 
+static void cover(struct interval *hull, struct interval other)
+{
+	hull->low_ns = MIN(hull->low_ns, other.low_ns);
+	hull->high_ns = MAX(hull->high_ns, other.high_ns);
+}
+
 struct bound_witness dispute_cover(const struct timesync *t, int64_t raw_ns)
 {
 	struct bound_witness both = t->truth;
@@ -195,11 +201,18 @@ struct bound_witness dispute_cover(const struct timesync *t, int64_t raw_ns)
 	if (!t->dispute.open)
 		return both;
 
-	struct interval own = bound_truth_at(&both, raw_ns, t->rate);
-	struct interval other = claim_at(t, &t->dispute.claim, raw_ns);
-
+	both.truth = bound_truth_at(&both, raw_ns, t->rate);
 	both.at_ns = raw_ns;
-	both.truth = (struct interval){MIN(own.low_ns, other.low_ns),
-				       MAX(own.high_ns, other.high_ns)};
+	cover(&both.truth, claim_at(t, &t->dispute.claim, raw_ns));
+	/* The source that opened the dispute may be a liar, and a later one
+	 * right. */
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (is_reference(t, peer) && peer->claim.valid &&
+		    peer->party.dissents && peer->outvoted_ns == 0)
+			cover(&both.truth,
+			      claim_at(t, &peer->claim.witness, raw_ns));
+	}
 	return both;
 }

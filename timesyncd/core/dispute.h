@@ -77,7 +77,7 @@ void dispute_drop(struct timesync *t);
 
 /* Returns t->truth, our interval for the time, as it must be published. While a
  * source disputes that interval, the result is widened to cover that source's
- * time too. */
+ * time too, and that of each further reference that contradicts it. */
 struct bound_witness dispute_cover(const struct timesync *t, int64_t raw_ns);
 
 #endif

@@ -30,6 +30,10 @@ static void a_single_host_keeps_its_bound(void **state)
 	run_storm("storm_host", FIRST_SEED, 10);
 	/* A long pause between the second answer and the third. */
 	run_storm("storm_host", 39, 1);
+	/* An early pause that passes for a rate at first. */
+	run_storm("storm_host", 49, 1);
+	/* After a pause, a liar contradicts the bound before a true server. */
+	run_storm("storm_host", 2661, 1);
 	/* The last server to fall silent must not decide alone. */
 	run_storm("storm_mixed", 10, 1);
 	run_storm("storm_mixed", 57, 1);
