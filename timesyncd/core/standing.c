@@ -68,18 +68,18 @@ bool standing_is_told(uint32_t hears)
 	return (hears >> WORTH_SHIFT & 7) != 0;
 }
 
+/* Returns a clock with this stance. Its range lies clearly on one side of the
+ * limit EVIDENCE_FAR_NS. */
 static struct evidence_clock clock_of(uint32_t stance, int64_t time_ns)
 {
 	const uint32_t told = stance >> WORTH_SHIFT & 7;
+	const struct interval near = {EVIDENCE_SAME_NS,
+				      EVIDENCE_FAR_NS - EVIDENCE_SAME_NS};
+	const struct interval far = {2 * EVIDENCE_FAR_NS, INT64_MAX};
 	struct interval off = {0, 0};
 
 	if (stance & (LATER | EARLIER))
-		off = stance & NEAR
-			      ? (struct interval){EVIDENCE_SAME_NS,
-						  EVIDENCE_FAR_NS -
-							  EVIDENCE_SAME_NS}
-			      : (struct interval){2 * EVIDENCE_FAR_NS,
-						  INT64_MAX};
+		off = stance & NEAR ? near : far;
 	if (stance & EARLIER)
 		off = (struct interval){-off.high_ns, -off.low_ns};
 	return (struct evidence_clock){evidence_worth_of(told - 1),
@@ -189,13 +189,16 @@ static void weigh_node(struct standing *s, struct aim *aim,
 static void weigh_by_utc(struct standing *s, struct interval own_time,
 			 int64_t utc_ns)
 {
-	s->grade = STANDING_BACKED;
-	s->confirmed =
+	const bool agrees =
 		!interval_is_empty(own_time) &&
 		interval_contains(interval_widen(own_time, EVIDENCE_FAR_NS),
 				  utc_ns);
-	s->stance = s->confirmed ? s->stance | HOLDS_UTC
-				 : stance_of(EVIDENCE_ABSENT, 0);
+
+	s->grade = STANDING_BACKED;
+	s->stance =
+		agrees ? s->stance | HOLDS_UTC : stance_of(EVIDENCE_ABSENT, 0);
+	if (!interval_is_empty(own_time))
+		s->confirmed = agrees;
 }
 
 /* -- a follower ------------------------------------------------------------ */
@@ -389,7 +392,8 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 	if (is_own_time(aim))
 		note_jump(s, aim, t, facts);
 	else
-		s->line.epoch = s->moved = 0;
+		s->line.epoch = 0;
+	s->moved &= is_own_time(aim);
 	weigh(s, aim, date, t, time_ns, facts);
 	/* The cluster's date has moved, and has evidence. If somebody has set
 	 * this host's clock by hand, the host still votes for the date that was

@@ -99,6 +99,7 @@ static void begin(uint64_t seed)
 		site.hosts[i].oscillator_ppb = draw(160000) - 80000;
 		site.hosts[i].policy =
 			(struct site_policy){.steers = true,
+					     .has_default_steps = true,
 					     .step_threshold_ns = S,
 					     .step_limit = 3,
 					     .max_change_ns = DAY};
@@ -195,6 +196,7 @@ static void draw_options(void)
 	for (uint32_t i = 0; i < SITE_HOSTS; i++) {
 		struct site_policy *policy = &site.hosts[i].policy;
 
+		policy->has_default_steps = false;
 		policy->max_slew_ppm = ONE_OF(500, 10000, 0);
 		policy->step_threshold_ns = ONE_OF(S / 100, S, S);
 		policy->step_limit = draw(5) - 1;
