@@ -28,9 +28,10 @@ bool known_delay(const DistributedFs__TimesyncPeer *peer)
 	return peer->delay_ns > 0 || peer->points > 0;
 }
 
+/* Before the first answer, drift_ppb is a value that an earlier run saved. */
 bool known_drift(const DistributedFs__TimesyncPeer *peer)
 {
-	return peer->drift_ppb != 0 || peer->points > 1;
+	return peer->age_ns >= 0 && (peer->drift_ppb != 0 || peer->points > 1);
 }
 
 static bool is_part_of_bound(const char *field)
