@@ -57,7 +57,7 @@ static void the_probe_finds_the_stamps_of_a_request(void **state)
 	struct sync_stamps stamps;
 
 	(void)state;
-	packet_request(packet, &head, -1, 77, 35000, true, true, NULL);
+	packet_request(packet, &head, -1, 77, 35000, true, true, 0, NULL);
 	stamps = stamps_of(packet, head.body_bytes);
 	assert_int_equal(stamps.last_nonce, 77);
 	assert_int_equal(stamps.last_elapsed_ns, 35000);
