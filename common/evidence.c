@@ -73,8 +73,8 @@ static struct interval allowed_by(struct panel panel, uint32_t needed)
 	return range;
 }
 
-/* Settings to different dates are separate slips, and no word. */
-static bool are_alike(struct panel panel, uint32_t needed)
+/* Returns true if `needed` clocks are within room_ns of each other. */
+static bool are_alike(struct panel panel, uint32_t needed, int64_t room_ns)
 {
 	struct interval own, other;
 
@@ -83,7 +83,7 @@ static bool are_alike(struct panel panel, uint32_t needed)
 
 		if (!date_of(panel, i, &own))
 			continue;
-		own.high_ns = units_add_sat(own.high_ns, EVIDENCE_SETTING_NS);
+		own.high_ns = units_add_sat(own.high_ns, room_ns);
 		for (uint32_t k = 0; k < panel.evidence->count; k++)
 			near += date_of(panel, k, &other) &&
 				!interval_is_empty(
@@ -116,12 +116,13 @@ static struct evidence_verdict by_clocks(const struct evidence *e)
 	const struct panel all = {e, EVIDENCE_BOOTED};
 	const struct panel kept = {e, EVIDENCE_KEPT};
 	const uint32_t most = e->host_count / 2 + 1, size = size_of(all);
-	struct evidence_verdict verdict = {
-		.rank = size >= most ? EVIDENCE_MAJORITY : EVIDENCE_NONE,
-		.date = allowed_by(all, most),
-		.floor_ns = e->past_ns,
-	};
+	struct evidence_verdict verdict = {.date = {INT64_MIN, INT64_MAX},
+					   .floor_ns = e->past_ns};
 
+	if (are_alike(all, most, EVIDENCE_FAR_NS)) {
+		verdict.rank = EVIDENCE_MAJORITY;
+		verdict.date = allowed_by(all, most);
+	}
 	if (allowed_by(kept, most).high_ns < e->past_ns)
 		verdict.floor_ns = EVIDENCE_LEAST_NS;
 	verdict.guess_ns =
@@ -139,7 +140,8 @@ struct evidence_verdict evidence_weigh(const struct evidence *e)
 		return by_authority(EVIDENCE_UTC, *e->utc);
 	if (tells_date(e->word))
 		return by_authority(EVIDENCE_WORD, *e->word);
-	if (are_alike(set, most))
+	/* Settings to different dates are separate slips, and no word. */
+	if (are_alike(set, most, EVIDENCE_SETTING_NS))
 		return by_authority(EVIDENCE_WORD, allowed_by(set, most));
 	return by_clocks(e);
 }

@@ -2,7 +2,7 @@
  * the kinds of evidence are:
  *
  *	UTC, or the administrator's word
- *	the clocks of a majority of all hosts
+ *	the clocks of a majority of all hosts, if they agree on the date
  *
  * A date without such evidence is a guess. Weaker evidence never overrules
  * stronger. A clock that nobody has set since boot never moves the date before
@@ -59,7 +59,7 @@ enum evidence_worth {
 
 /* Packets hold these numbers. */
 enum evidence_rank {
-	EVIDENCE_NONE = 0,     /* too few clocks have a usable date */
+	EVIDENCE_NONE = 0,     /* too few clocks agree on a date */
 	EVIDENCE_MAJORITY = 2, /* a majority of all hosts' clocks */
 	/* An administrator has given the date: by `raftfs clock set`, or by
 	 * setting most clocks to the same date. */

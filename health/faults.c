@@ -132,7 +132,7 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "programs such as make misjudge the age of files; data and leases "
 	     "are not affected"),
 	KIND(DATE_GUESSED, WARNING,
-	     "files may get a wrong date; no host's clock is set, and NTP "
+	     "files may get a wrong date; no host is set to it, and NTP "
 	     "clients get no time"),
 	KIND(HOST_CLOCK, WARNING,
 	     "programs on that host may read a wrong time"),

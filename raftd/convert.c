@@ -81,7 +81,7 @@ static void convert_time(const struct raft_time *time,
 	to->time_epoch = time->epoch;
 	to->time_low_ns = time->low_ns;
 	to->time_high_ns = time->high_ns;
-	to->time_by_wall_ns = time->by_wall_ns;
+	to->time_wall_ns = time->wall_ns;
 }
 
 static struct raft_time parse_time(const DistributedFs__RaftMessage *in)
@@ -94,7 +94,7 @@ static struct raft_time parse_time(const DistributedFs__RaftMessage *in)
 		.epoch = in->time_epoch,
 		.low_ns = in->time_low_ns,
 		.high_ns = in->time_high_ns,
-		.by_wall_ns = in->time_by_wall_ns,
+		.wall_ns = in->time_wall_ns,
 	};
 }
 
@@ -119,7 +119,6 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->pre = m->vote_reply.pre;
 		to->granted = m->vote_reply.granted;
 		to->supported_term = m->vote_reply.supported_term;
-		to->cold = m->vote_reply.cold;
 		to->promise_age_ns = m->vote_reply.promise_age_ns;
 		break;
 	case RAFT_MSG_APPEND:
@@ -247,7 +246,6 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->vote_reply.pre = in->pre;
 		m->vote_reply.granted = in->granted;
 		m->vote_reply.supported_term = in->supported_term;
-		m->vote_reply.cold = in->cold;
 		m->vote_reply.promise_age_ns = in->promise_age_ns;
 		return RFS_ERR_OK;
 	case RAFT_MSG_APPEND:

@@ -31,12 +31,10 @@ struct memofile {
 	uint32_t boot; /* 0: unknown */
 	uint8_t image[MEMO_BYTES];
 	bool writing;
-	bool must_sync; /* this write */
-	int error;	/* of the last write */
+	int error; /* of the last write */
 	bool complained;
 	uint64_t epoch;
 	int64_t due_raw_ns, gap_ns;
-	int64_t wall_lead_ns; /* as last written */
 };
 
 static void encode(struct memofile *file, const struct raft *raft)
@@ -45,7 +43,6 @@ static void encode(struct memofile *file, const struct raft *raft)
 	struct writer w;
 
 	raft_memo(raft, &memo);
-	file->wall_lead_ns = memo.wall_lead_ns;
 	writer_init(&w, file->image, MEMO_BYTES);
 	writer_u32le(&w, MEMO_MAGIC);
 	writer_u32le(&w, MEMO_VERSION);
@@ -57,7 +54,7 @@ static void encode(struct memofile *file, const struct raft *raft)
 	writer_u64le(&w, (uint64_t)memo.known.time.low_ns);
 	writer_u64le(&w, (uint64_t)memo.known.time.high_ns);
 	writer_u64le(&w, (uint64_t)memo.known.age_ns);
-	writer_u64le(&w, (uint64_t)memo.wall_lead_ns);
+	writer_u64le(&w, 0); /* reserved */
 	writer_u32le(&w, crc32c(0, file->image, MEMO_BYTES - 4));
 	CHECK(!w.bad);
 }
@@ -79,7 +76,7 @@ static bool decode(const struct memofile *file, struct raft_restart *restart)
 	memo.known.time.low_ns = (int64_t)reader_u64le(&r);
 	memo.known.time.high_ns = (int64_t)reader_u64le(&r);
 	memo.known.age_ns = (int64_t)reader_u64le(&r);
-	memo.wall_lead_ns = (int64_t)reader_u64le(&r);
+	(void)reader_u64le(&r);
 	if (reader_u32le(&r) != crc32c(0, file->image, MEMO_BYTES - 4))
 		return false;
 	restart->memo = memo;
@@ -92,8 +89,6 @@ static void write_image(struct work *work)
 	struct memofile *file = (struct memofile *)work;
 	ssize_t bytes = sectors_pwrite(file->fd, file->image, MEMO_BYTES, 0);
 
-	if (bytes >= 0 && file->must_sync)
-		bytes = fdatasync(file->fd);
 	file->error = bytes < 0 ? errno : 0;
 }
 
@@ -133,23 +128,12 @@ struct memofile *memofile_open(const char *dir, struct work_pool *worker,
 	return file;
 }
 
-/* A cold start would take that step for a part of the power cut. */
-static bool wall_was_stepped(const struct memofile *file,
-			     const struct raft *raft)
-{
-	struct raft_memo memo;
-
-	raft_memo(raft, &memo);
-	return llabs(memo.wall_lead_ns - file->wall_lead_ns) > NS_PER_SEC;
-}
-
 void memofile_follow(struct memofile *file, const struct raft *raft,
 		     const struct raft_view *view, int64_t raw_ns)
 {
 	if (file->fd < 0 || file->writing || view->reckoned_epoch == 0)
 		return;
-	file->must_sync = file->epoch != 0 && wall_was_stepped(file, raft);
-	if (view->reckoned_epoch != file->epoch || file->must_sync)
+	if (view->reckoned_epoch != file->epoch)
 		file->gap_ns = GAP_FIRST_NS;
 	else if (raw_ns < file->due_raw_ns)
 		return;

@@ -199,7 +199,6 @@ void pages_publish(struct pages *pages, const struct raft_view *view)
 	sample.epoch = view->epoch_hidden ? 0 : view->epoch;
 	sample.epoch_raw_ns = view->epoch_raw_ns;
 	sample.epoch_ts_ns = view->epoch_ts_ns;
-	sample.downtime_ns = view->downtime_ns;
 	write(pages, &sample);
 }
 

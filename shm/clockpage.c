@@ -80,6 +80,7 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->learnt_ppb = SEQLOCK_GET(page->learnt_ppb);
 	s->host = (enum clock_steering)SEQLOCK_GET(page->host);
 	s->date.worth = SEQLOCK_GET(page->date_worth);
+	s->date.count_offset_ns = SEQLOCK_GET(page->date_count_ns);
 	s->date.is_guess = SEQLOCK_GET(page->date_is_guess);
 	s->date.offset_ns = SEQLOCK_GET(page->date_offset_ns);
 	s->date.set_raw_ns = SEQLOCK_GET(page->date_set_raw_ns);
@@ -193,6 +194,7 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->learnt_ppb, s->learnt_ppb);
 	SEQLOCK_PUT(page->host, (uint32_t)s->host);
 	SEQLOCK_PUT(page->date_worth, s->date.worth);
+	SEQLOCK_PUT(page->date_count_ns, s->date.count_offset_ns);
 	SEQLOCK_PUT(page->date_is_guess, s->date.is_guess);
 	SEQLOCK_PUT(page->date_offset_ns, s->date.offset_ns);
 	SEQLOCK_PUT(page->date_set_raw_ns, s->date.set_raw_ns);

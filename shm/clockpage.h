@@ -148,6 +148,9 @@ struct clock_date {
 	int64_t set_raw_ns;
 	/* True while the cluster's date has no evidence. */
 	bool is_guess;
+	/* The last date that had evidence plus the time that this host has
+	 * counted since, also across boots, as an offset from raw time. */
+	int64_t count_offset_ns;
 };
 
 /* A copy of the published clock, for readers. */
@@ -278,6 +281,7 @@ struct clockpage {
 	_Atomic int64_t pause_raw_ns;
 	_Atomic uint32_t pause_khz;
 	_Atomic uint32_t date_is_guess;
+	_Atomic int64_t date_count_ns;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 448, "seven cache lines");

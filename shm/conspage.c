@@ -15,7 +15,6 @@ static void load_fields(const struct conspage *page, struct cons_sample *s)
 	s->commit_index = SEQLOCK_GET(page->commit_index);
 	s->last_index = SEQLOCK_GET(page->last_index);
 	s->epoch = SEQLOCK_GET(page->epoch);
-	s->downtime_ns = SEQLOCK_GET(page->downtime_ns);
 	s->epoch_raw_ns = SEQLOCK_GET(page->epoch_raw_ns);
 	s->epoch_ts_ns = SEQLOCK_GET(page->epoch_ts_ns);
 	s->limbo_index = SEQLOCK_GET(page->limbo_index);
@@ -80,7 +79,6 @@ void conspage_write(struct conspage *page, const struct cons_sample *s)
 	SEQLOCK_PUT(page->commit_index, s->commit_index);
 	SEQLOCK_PUT(page->last_index, s->last_index);
 	SEQLOCK_PUT(page->epoch, s->epoch);
-	SEQLOCK_PUT(page->downtime_ns, s->downtime_ns);
 	SEQLOCK_PUT(page->epoch_raw_ns, s->epoch_raw_ns);
 	SEQLOCK_PUT(page->epoch_ts_ns, s->epoch_ts_ns);
 	SEQLOCK_PUT(page->limbo_index, s->limbo_index);

@@ -85,9 +85,6 @@ struct cons_sample {
 	 * the leader's timesyncd computes the time that it publishes. */
 	int64_t epoch_raw_ns;
 	int64_t epoch_ts_ns;
-	/* Leader only. After a reboot of all voters, the time that their wall
-	 * clocks have counted while the timeline stood still; otherwise 0. */
-	int64_t downtime_ns;
 	uint64_t incarnation; /* identifies this run of raftd */
 	/* Clients were active recently, so timesyncd polls faster. */
 	bool has_clients;
@@ -126,7 +123,7 @@ struct conspage {
 	_Atomic uint32_t hints; /* CONSPAGE_HINT_* */
 	/* 2 * budget_bytes_per_sec + budget_slows_writers */
 	_Atomic uint32_t budget;
-	_Atomic int64_t downtime_ns;
+	int64_t reserved_ns;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct conspage) == 192, "three cache lines");

@@ -203,7 +203,6 @@ static void append_follow(struct raft *raft, const struct raft_message *m)
 		raft->needed_index = m->append.needed_index;
 	leader->lost = false;
 	leader->led_term = m->term;
-	raft->met_leader = true;
 	raft->campaigns = 0;
 	raft->fitness.yield_until_raw_ns = 0;
 	raft->leader_heard_raw_ns = raft->now.raw_ns;

@@ -75,7 +75,6 @@ static void become_leader(struct raft *raft)
 		 members_voter_count(&raft->members));
 	role_set(raft, RAFT_LEADER, why);
 	raft->leader = raft->config.self;
-	raft->met_leader = true;
 	raft->campaigns = 0;
 	raft->supported_term = raft->term;
 	raft->counters.elections_won++;
@@ -134,7 +133,6 @@ static void campaign(struct raft *raft, bool transfer)
 	raft->hard_state_changed = true;
 	raft->transferred = transfer;
 	raft->votes = own_vote(raft);
-	raft->votes_cold = !raft->met_leader;
 	raft->votes_support = raft->supported_term;
 	raft->leader = RAFT_NOBODY;
 	raft->counters.elections_started++;

@@ -53,7 +53,6 @@ void snapshot_receive(struct raft *raft, const struct raft_message *m)
 		become_follower(raft, m->term, m->from);
 	peer_meet(raft, m->from)->lost = false;
 	peer_meet(raft, m->from)->led_term = m->term;
-	raft->met_leader = true;
 	raft->leader_heard_raw_ns = raft->now.raw_ns;
 	election_timer_reset(raft);
 	if (going_back_contradicts(raft, &m->snapshot, m->snapshot.index))

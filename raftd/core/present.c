@@ -3,11 +3,9 @@
  */
 #include "raftd/core/present.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "common/check.h"
-#include "common/evidence.h"
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
@@ -52,52 +50,9 @@ static int64_t wall_ns(const struct raft *raft)
 	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
-/* Returns the present date and time. That is the wall clock, unless it is far
- * from the UTC of the time reference; then it is that UTC. A wrong wall clock
- * is not used, because it may have another error after the next boot. */
-static int64_t date_ns(const struct raft *raft)
-{
-	return llabs(wall_ns(raft) - raft->now.wall_ns) > EVIDENCE_SAME_NS
-		       ? wall_ns(raft)
-		       : raft->now.wall_ns;
-}
-
-static bool is_lead(int64_t lead_ns)
-{
-	return lead_ns < INT64_MAX / 2 && lead_ns > INT64_MIN / 2;
-}
-
-/* Returns cluster time minus the wall clock; 0 if the wall clock shows no
- * plausible date. Cluster time here is the internal time that leaders stamp on
- * entries. The difference may have any size, because that internal time does
- * not follow when the wall clocks are set. Only the times of files do. */
-static int64_t wall_lead_ns(const struct raft *raft)
-{
-	struct raft_reckoning known = known_now(raft);
-	int64_t lead_ns = known.time.high_ns - date_ns(raft);
-
-	if (!reckoning_is_bounded(&known))
-		return raft->present.wall_lead_ns;
-	return evidence_is_date(date_ns(raft)) && is_lead(lead_ns) ? lead_ns
-								   : 0;
-}
-
-/* Returns what the timeline would show if it had run on with this node's wall
- * clock: that clock plus the last known difference between the two. */
-static int64_t by_wall_ns(const struct raft *raft)
-{
-	int64_t lead_ns = wall_lead_ns(raft);
-
-	return lead_ns != 0 ? units_add_sat(date_ns(raft), lead_ns)
-			    : wall_ns(raft);
-}
-
 void raft_memo(const struct raft *raft, struct raft_memo *memo)
 {
-	*memo = (struct raft_memo){
-		.known = known_now(raft),
-		.wall_lead_ns = wall_lead_ns(raft),
-	};
+	*memo = (struct raft_memo){.known = known_now(raft)};
 }
 
 static void load_memo(struct raft *raft, const struct raft_memo *memo,
@@ -109,8 +64,6 @@ static void load_memo(struct raft *raft, const struct raft_memo *memo,
 	    !reckoning_makes_sense(&memo->known) ||
 	    memo->known.epoch > raft->term)
 		return;
-	if (is_lead(memo->wall_lead_ns))
-		raft->present.wall_lead_ns = memo->wall_lead_ns;
 	if (!same_boot || memo->known.steady_ns < 0 ||
 	    memo->known.steady_ns > steady_ns(raft) + RAFT_SLEEP_UNSEEN_NS) {
 		learn(raft,
@@ -225,7 +178,8 @@ void present_answer_candidate(const struct raft *raft,
 	reply->time.epoch = known.epoch;
 	reply->time.low_ns = known.time.low_ns;
 	reply->time.high_ns = known.time.high_ns;
-	reply->time.by_wall_ns = by_wall_ns(raft);
+	reply->time.wall_ns =
+		known.trust == RAFT_TRUST_NONE ? wall_ns(raft) : 0;
 }
 
 void present_answer_follower(struct raft *raft, struct raft_message *append)
@@ -299,13 +253,12 @@ static struct raft_reckoning read_answer(const struct raft *raft,
 void present_hear_voter(struct raft *raft, const struct raft_message *m)
 {
 	struct present *present = &raft->present;
-	struct raft_reckoning told = at_least(0, m->time.by_wall_ns);
+	struct raft_reckoning told = at_least(0, m->time.wall_ns);
 
 	learn(raft, read_answer(raft, m));
-	if (m->time.by_wall_ns > 0 && reckoning_makes_sense(&told))
-		present->least_wall_ns =
-			MIN(present->least_wall_ns,
-			    m->time.by_wall_ns - steady_ns(raft));
+	if (m->time.wall_ns > 0 && reckoning_makes_sense(&told))
+		present->least_wall_ns = MIN(present->least_wall_ns,
+					     m->time.wall_ns - steady_ns(raft));
 }
 
 void present_hear_leader(struct raft *raft, const struct raft_message *m)
@@ -328,33 +281,26 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m)
 
 /* ---- a new timeline ---- */
 
-/* Returns a time that the wall clocks of this node and of all its voters have
- * reached. These are a majority, so no minority can move the result ahead. */
-static int64_t reached_by_wall_ns(const struct raft *raft)
+/* Returns the time at which a new cluster's timeline starts. Without UTC, that
+ * is a time that the clocks of all voters in this election have reached. These
+ * are a majority, so no minority can date the cluster ahead. */
+static int64_t first_start_ns(const struct raft *raft)
 {
-	const int64_t own_ns = by_wall_ns(raft);
+	const int64_t own_ns = wall_ns(raft);
 	const int64_t least_ns =
 		units_add_sat(raft->present.least_wall_ns, steady_ns(raft));
 
-	return own_ns - WALL_AGREES_NS <= least_ns ? own_ns : least_ns;
+	return raft->now.utc_ns != 0 || own_ns - WALL_AGREES_NS <= least_ns
+		       ? own_ns
+		       : least_ns;
 }
 
-int64_t present_start_ns(struct raft *raft)
+int64_t present_start_ns(const struct raft *raft)
 {
-	struct raft_reckoning known = known_now(raft);
-	int64_t start_ns = known.time.high_ns;
+	const struct raft_reckoning known = known_now(raft);
 
-	raft->present.downtime_ns = 0;
-	if (known.trust == RAFT_TRUST_NONE)
-		return raft->now.utc_ns != 0 ? raft->now.utc_ns
-					     : reached_by_wall_ns(raft);
-	if (!reckoning_is_bounded(&known) && raft->votes_cold) {
-		raft->present.downtime_ns =
-			MAX(reached_by_wall_ns(raft), start_ns) - start_ns;
-		raft_story(raft, "cold start: time goes on from the last time "
-				 "that was stored");
-	}
-	return start_ns;
+	return known.trust == RAFT_TRUST_NONE ? first_start_ns(raft)
+					      : known.time.high_ns;
 }
 
 void present_carry(struct raft *raft)

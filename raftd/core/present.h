@@ -23,9 +23,6 @@ struct peer;
 struct present {
 	struct raft_reckoning known;
 	struct reckoning_rates rates;
-	/* Cluster time minus the wall clock, as stored by the last run; 0 if it
-	 * is not known. */
-	int64_t wall_lead_ns;
 
 	/* The number of this node's last question for the cluster time. */
 	uint64_t question;
@@ -34,11 +31,10 @@ struct present {
 	bool answered;
 	bool disrupted; /* this node's clock was disrupted since it asked */
 
-	/* The earliest raft_time.by_wall_ns of the voters in this election. It
+	/* The earliest raft_time.wall_ns of the voters in this election. It
 	 * is stored as an offset from our steady clock (raw time plus suspended
 	 * time), so that it stays valid as time passes. */
 	int64_t least_wall_ns;
-	int64_t downtime_ns; /* for raft_view.downtime_ns */
 	/* On the leader: true once a quorum knows an interval for this leader's
 	 * time. Only then may readers see that time (I14). */
 	bool shown;
@@ -85,7 +81,7 @@ void present_hear_leader(struct raft *raft, const struct raft_message *m);
 
 /* Call it on a new leader. Returns the earliest cluster time from which this
  * leader may continue counting. */
-int64_t present_start_ns(struct raft *raft);
+int64_t present_start_ns(const struct raft *raft);
 /* Call it when this new leader has begun its own time scale (raft->timeline).
  * From then on, its own clock defines cluster time, so this node knows that
  * time exactly. */

@@ -669,7 +669,6 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.epoch = log_last_stamp(&raft->log).epoch,
 		.epoch_raw_ns = raft->timeline.raw_ns,
 		.epoch_ts_ns = raft->timeline.ts_ns,
-		.downtime_ns = raft->present.downtime_ns,
 		.epoch_hidden = raft->role == RAFT_LEADER && !raft->present.shown,
 		.reckoned_epoch = reckoning_is_bounded(&raft->present.known) ?
 					  raft->present.known.epoch :

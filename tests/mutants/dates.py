@@ -14,28 +14,28 @@ MUTANTS = {
     'date-clocks-over-utc': (WALLVOTE, 'if (evidence_is_date(utc_ns))', 'if (false)'),
     'date-clocks-over-word': (WALLSTEER, 'round->verdict.is_held ||', ''),
     'date-clocks-over-mesh-word': (MESHDATE, 'MAX(d->rank, EVIDENCE_MAJORITY)', 'EVIDENCE_MAJORITY'),
-    'date-settings-no-word': (EVIDENCE, 'if (are_alike(set, most))', 'if (false)'),
-    'date-one-setting-is-word': (EVIDENCE, 'if (are_alike(set, most)) return by_authority(EVIDENCE_WORD, allowed_by(set, most));',
-                                 'if (are_alike(set, 1)) return by_authority(EVIDENCE_WORD, allowed_by(set, 1));'),
-    'date-one-clock-wins': (EVIDENCE, '.date = allowed_by(all, most),', '.date = allowed_by(all, 1),'),
+    'date-settings-no-word': (EVIDENCE, 'if (are_alike(set, most, EVIDENCE_SETTING_NS))', 'if (false)'),
+    'date-one-setting-is-word': (EVIDENCE, 'most, EVIDENCE_SETTING_NS)) return by_authority(EVIDENCE_WORD, allowed_by(set, most));',
+                                 '1, EVIDENCE_SETTING_NS)) return by_authority(EVIDENCE_WORD, allowed_by(set, 1));'),
+    'date-one-clock-wins': (EVIDENCE, 'verdict.date = allowed_by(all, most);', 'verdict.date = allowed_by(all, 1);'),
+    'date-median-wins': (EVIDENCE, 'are_alike(all, most, EVIDENCE_FAR_NS)', 'size >= most'),
     # No host is set to a guess, and nobody serves it as synchronised.
-    'date-guess-is-backed': (EVIDENCE, 'verdict->date.high_ns <= units_add_sat(date_ns, EVIDENCE_FAR_NS)', 'true'),
+    'date-guess-is-backed': (STANDING, 'evidence_backs(&poll->verdict, time_ns) &&', ''),
     'date-guess-steers': (STANDING, 'aim->wait = for_date;', ''),
     'date-guess-served': ('timesyncd/core/aim.c', 'if (aim->is_guess ||', 'if (false ||'),
     'date-guess-synced': ('timesyncd/output/shown.c', 'fallback_doubt(&shown->fallback);', ';'),
     'date-guess-untold': (STANDING, '== STANDING_GUESS ? GUESS : 0', '== STANDING_GUESS ? 0 : 0'),
     'date-evidence-untold': (STANDING, 's->stance |= CONFIRMED;', ';'),
-    'date-evidence-outlives-jump': (STANDING, 's->confirmed &= aim->line.offset_ns > s->line.offset_ns;', ''),
+    'date-evidence-outlives-jump': (STANDING, 'own->offset_ns < s->own.offset_ns', 'false'),
     # A clock that has merely booted is no evidence against the past.
     'date-files-have-no-past': (WALLVOTE, 'units_add_sat(round->ts_ns, c->shift_ns)', '0'),
     'date-booted-is-kept': (EVIDENCE, 'c->worth == EVIDENCE_BOOTED &&', 'false &&'),
     'date-kept-is-booted': (EVIDENCE, 'if (allowed_by(kept, most).high_ns < e->past_ns)', 'if (false)'),
     'date-setting-unseen': (HOSTDATE, 'r->worth = EVIDENCE_SET;', ''),
     # The log does not age while the power is off, but a date that was set gains what the clocks have counted.
-    'date-downtime-ages': (PRESENT, 'return start_ns;', 'return start_ns + raft->present.downtime_ns;'),
-    'date-downtime-lost': (WALLSTEER, 'return downtime_ns > 0 &&', 'return false &&'),
-    'date-long-lead-lost': (PRESENT, 'lead_ns < INT64_MAX / 2', 'lead_ns < 3600 * NS_PER_SEC'),
-    'date-lead-of-wrong-clock': (PRESENT, '> EVIDENCE_SAME_NS', '> INT64_MAX / 2'),
+    'date-downtime-ages': (PRESENT, ': known.time.high_ns;', ': MAX(known.time.high_ns, wall_ns(raft));'),
+    'date-downtime-lost': (WALLSTEER, 'order->amount_ns = counts->most.low_ns;', 'order->amount_ns = 0 * counts->most.low_ns;'),
+    'date-count-unsaved': (HOSTDATE, 'date->record.count_ns = date_ns - date->last.boot_ns;', '(void)date_ns;'),
     'date-word-held-long': ('storaged/time/wallclocks.c', 'clocks->steps != now.time.line.steps', 'false'),
     # A steering daemon saves the date, and raises its host to it.
     'date-unsaved': (HOSTDATE, 'r->saved_ns = now.raw_ns + offset_ns;', ''),
@@ -58,6 +58,5 @@ MUTANTS = {
 }
 
 ASKED = dict.fromkeys(MUTANTS, 'sim/clock/policy_test')
-ASKED.update(dict.fromkeys(['date-evidence-untold', 'date-evidence-outlives-jump'], 'timesyncd/core/standing_test'))
-# Only a date that was set shows their harm.
-ASKED.update(dict.fromkeys(['date-long-lead-lost', 'date-lead-of-wrong-clock'], 'raftd/present_test'))
+ASKED.update(dict.fromkeys(['date-evidence-untold', 'date-evidence-outlives-jump', 'date-median-wins'],
+                           'timesyncd/core/standing_test'))

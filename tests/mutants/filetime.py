@@ -51,11 +51,7 @@ for test, table in {
         'i15-applied': ('storaged/time/wallclocks.c',
                         'cons.last_index > state->applied_index', 'false'),
     },
-    'raftd/present_test': {
-        'filetime-first': ('raftd/core/present.c', ': reached_by_wall_ns(raft);', ': by_wall_ns(raft);'),
-    },
     'storaged/core/time/wallsteer_test': {
-        'filetime-cut-once': (STEER, 'line->origin_ts_ns < began_ts_ns &&', 'began_ts_ns != 0 &&'),
         'filetime-turn': (STEER, 'if (needs_turn', 'if (false && needs_turn'),
         'filetime-own': (STEER, 'return interval_is_empty(both) ?', 'return interval_is_empty(both) && false ?'),
         'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),

@@ -7,8 +7,7 @@ MUTANTS = {
     'i13-last-entry': ('raftd/core/election.c',
                        'int64_t start_ns = present_start_ns(raft);',
                        'int64_t start_ns = last.epoch ? 0 : present_start_ns(raft);'),
-    'i13-from-low': (PRESENT, 'int64_t start_ns = known.time.high_ns;',
-                     'int64_t start_ns = known.time.low_ns;'),
+    'i13-from-low': (PRESENT, ': known.time.high_ns;', ': known.time.low_ns;'),
     'i13-rho': (RECKONING, 'units_scale_ppb(elapsed_ns, rates.gain_ppb) + 1', '1'),
     'i13-delivery': (PRESENT, 'told.steady_ns = present->asked_steady_ns;',
                      'told.steady_ns = steady_ns(raft);'),
@@ -25,15 +24,11 @@ MUTANTS = {
     'i13-leapt-unseen': (PRESENT, 'present->known = told;', 'learn(raft, told);'),
     'i13-holdover': (RECKONING, 'config->holdover_ns != 0 &&', 'false &&'),
     'i14-hidden': (PRESENT, 'members_is_quorum(&raft->members, knowing)', 'knowing != 0'),
-    'i4-wall-living': (PRESENT, '!reckoning_is_bounded(&known) && raft->votes_cold', 'true'),
     'i4-wall-own': (PRESENT, 'own_ns - WALL_AGREES_NS <= least_ns', 'true'),
-    'i4-wall-floor': (PRESENT, 'MAX(reached_by_wall_ns(raft), start_ns)', 'reached_by_wall_ns(raft)'),
-    'i4-wall-lead': (PRESENT, 'raft->present.wall_lead_ns = memo->wall_lead_ns;', '(void)0;'),
 }
 
 ASKED: dict[str, str | list[str]] = {name: 'raftd/present_test' for name in (
     'i13-restored', 'i13-leapt', 'i13-leapt-unseen', 'i13-holdover', 'i14-hidden',
-    'i4-wall-living', 'i4-wall-own', 'i4-wall-floor', 'i4-wall-lead',
-    'i4-cold-own', 'i4-cold-votes')}
+    'i4-wall-own')}
 ASKED.update({name: ['--scenario', 'timeline'] for name in (
     'i13-last-entry', 'i13-suspend', 'i13-disruption', 'i13-restart')})

@@ -60,7 +60,7 @@ BY_STANCES = {
 }
 BY_WEIGHING = {
     'weigh-undone': ('common/evidence.c', 'c->worth == EVIDENCE_UNDONE &&', 'false &&'),
-    'weigh-slips': ('common/evidence.c', 'own.high_ns, EVIDENCE_SETTING_NS', 'own.high_ns, INT64_MAX'),
+    'weigh-slips': ('common/evidence.c', 'most, EVIDENCE_SETTING_NS', 'most, INT64_MAX'),
 }
 BY_POLICIES = {
     'policy-always-local': (AIM, 'if (server->local)', 'if (server != NULL)'),

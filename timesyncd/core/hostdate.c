@@ -9,9 +9,23 @@
  * second. */
 #define STEP_LEAST_NS (EVIDENCE_SAME_NS + 100 * NS_PER_MS)
 
-static void begin_boot(struct hostdate *date, uint32_t boot, int64_t saved_ns)
+/* The count keeps the distance from the wall clock that it had in the last
+ * boot. In a first boot, it begins at the wall clock. */
+static int64_t resumed_count_ns(const struct hostdate_record *was,
+				int64_t booted_ns)
 {
-	const int64_t wall_ns = date->last.wall_ns;
+	const int64_t count_ns = units_add_sat(
+		booted_ns, units_add_sat(was->count_ns, -was->booted_ns));
+
+	if (was->boot != 0 && was->count_ns == 0)
+		return 1; /* a count in 1970 has lost its date */
+	return MIN(MAX(count_ns, 1), HOSTDATE_MOST_NS);
+}
+
+static void begin_boot(struct hostdate *date, uint32_t boot,
+		       const struct hostdate_record *was)
+{
+	const int64_t wall_ns = date->last.wall_ns, saved_ns = was->saved_ns;
 	const struct evidence_clock clock = {EVIDENCE_BOOTED,
 					     {wall_ns, wall_ns}};
 
@@ -22,6 +36,7 @@ static void begin_boot(struct hostdate *date, uint32_t boot, int64_t saved_ns)
 		.booted_ns = wall_ns - date->last.boot_ns,
 		.found_ns = saved_ns,
 		.saved_ns = saved_ns,
+		.count_ns = resumed_count_ns(was, wall_ns - date->last.boot_ns),
 	};
 }
 
@@ -30,7 +45,13 @@ void hostdate_init(struct hostdate *date, const struct hostdate_record *found,
 {
 	*date = (struct hostdate){.record = *found, .last = now};
 	if (found->boot == 0 || found->boot != boot)
-		begin_boot(date, boot, found->saved_ns);
+		begin_boot(date, boot, found);
+	/* A file of an earlier release has no count. */
+	if (found->boot == boot && found->count_ns == 0 &&
+	    found->saved_ns != 0) {
+		date->record.count_ns = found->saved_ns - now.boot_ns;
+		date->record.had_date = found->worth != EVIDENCE_LOST;
+	}
 	(void)hostdate_look(date, now);
 }
 
@@ -125,6 +146,12 @@ void hostdate_settle(struct hostdate *date, int64_t offset_ns, bool ordered)
 	} else if (r->worth == EVIDENCE_SET && !dissents) {
 		r->worth = EVIDENCE_KEPT;
 	}
+}
+
+void hostdate_count_from(struct hostdate *date, int64_t date_ns)
+{
+	date->record.count_ns = date_ns - date->last.boot_ns;
+	date->record.had_date = true;
 }
 
 void hostdate_alone(struct hostdate *date)

@@ -27,6 +27,9 @@
 
 #include "common/evidence.h"
 
+/* The year 2229. The kernel takes any earlier date, and no sum overflows. */
+#define HOSTDATE_MOST_NS (INT64_MAX / 9 * 8)
+
 /* What is known about this host's wall clock. It is stored in a file, and so
  * outlives the daemon. */
 struct hostdate_record {
@@ -48,6 +51,12 @@ struct hostdate_record {
 	/* The date to save for the next boot, as Unix time: one that has
 	 * certainly been reached. 0 if none is known. */
 	int64_t saved_ns;
+	/* The host's *count* is CLOCK_BOOTTIME plus count_ns: the last date
+	 * that had evidence, plus the time that this host has counted since.
+	 * The battery clock counts the time between two boots. */
+	int64_t count_ns;
+	/* True if that date had its evidence in this boot. */
+	bool had_date;
 };
 
 /* One instant, as read from three clocks. */
@@ -96,6 +105,16 @@ void hostdate_alone(struct hostdate *date);
 
 struct evidence_clock hostdate_vote(const struct hostdate *date, int64_t raw_ns,
 				    int64_t wall_ns);
+
+/* Call while the cluster's own time has evidence. date_ns is that time at the
+ * last hostdate_look(). */
+void hostdate_count_from(struct hostdate *date, int64_t date_ns);
+
+/* Returns the host's count (see count_ns) at the last hostdate_look(). */
+static inline int64_t hostdate_count_ns(const struct hostdate *date)
+{
+	return date->last.boot_ns + date->record.count_ns;
+}
 
 static inline int64_t hostdate_past_ns(const struct hostdate *date)
 {

@@ -47,6 +47,28 @@ static bool is_own_time(const struct aim *aim)
 	return aim->kind == AIM_CLUSTER && !aim->foreign;
 }
 
+/* Empty if the cluster's own time has no bound. */
+static struct interval own_time_of(const struct hostdate *date,
+				   const struct standing_facts *facts)
+{
+	const int64_t raw_ns = MAX(date->last.raw_ns, facts->own->asof_ns);
+
+	return timesync_clock_at(facts->own, raw_ns);
+}
+
+static struct evidence_clock own_clock(const struct hostdate *date,
+				       const struct standing_facts *facts)
+{
+	struct evidence_clock own =
+		hostdate_vote(date, date->last.raw_ns, date->last.wall_ns);
+
+	if (evidence_is_lost(&own, facts->past_ns))
+		own.worth = EVIDENCE_LOST;
+	if (facts->abstains)
+		own.worth = EVIDENCE_ABSENT;
+	return own;
+}
+
 /* -- a node ---------------------------------------------------------------- */
 
 /* Returns the bits that describe this host's wall clock to the peers: its worth
@@ -132,19 +154,13 @@ static struct poll poll_nodes(const struct timesync *t, uint32_t stance,
 static bool is_confirmed(const struct standing *s, const struct poll *poll,
 			 int64_t time_ns, const struct standing_facts *facts)
 {
-	const struct interval date = poll->verdict.date;
-
 	if (!evidence_is_date(time_ns))
 		return false;
 	if (facts->meshed)
 		return !facts->open;
-	if (facts->abstains || facts->word == SHIFTLINE_WORD_HELD)
-		return true;
-	if (date.low_ns > time_ns + EVIDENCE_FAR_NS)
-		return false;
 	return s->confirmed || poll->vouched ||
 	       (evidence_backs(&poll->verdict, time_ns) &&
-		date.low_ns <= time_ns);
+		poll->verdict.date.low_ns <= time_ns);
 }
 
 /* Returns how long this node's clock `own` stays as it is, if it differs from a
@@ -168,15 +184,36 @@ static struct aim_wait wait_of_node(struct interval most,
 		       : at_once;
 }
 
+/* Returns this node's vote. A date that the hosts' clocks may not move is
+ * compared with the hosts' counts instead. */
+static struct evidence_clock vote_of(const struct hostdate *date,
+				     struct evidence_clock own,
+				     const struct standing_facts *facts)
+{
+	const int64_t count_ns = hostdate_count_ns(date);
+	struct evidence_clock count = {EVIDENCE_BOOTED, {count_ns, count_ns}};
+
+	if (evidence_is_lost(&count, facts->past_ns))
+		count.worth = EVIDENCE_LOST;
+	return facts->abstains || facts->word == SHIFTLINE_WORD_HELD ? count
+								     : own;
+}
+
 static void weigh_node(struct standing *s, struct aim *aim,
-		       const struct timesync *t, struct evidence_clock own,
+		       const struct hostdate *date, const struct timesync *t,
 		       int64_t time_ns, const struct standing_facts *facts)
 {
+	const struct evidence_clock own = own_clock(date, facts);
+	const struct evidence_clock vote = vote_of(date, own, facts);
+	const int64_t lag_ns = hostdate_count_ns(date) - time_ns;
+
+	s->stance = stance_of(vote.worth, vote.date.low_ns - time_ns);
 	const struct poll poll =
 		poll_nodes(t, s->stance, time_ns, facts->past_ns);
 
-	s->confirmed |= own.worth == EVIDENCE_STEERED &&
-			llabs(own.date.low_ns - time_ns) <= EVIDENCE_SAME_NS;
+	/* The evidence outlives a restart of this daemon. */
+	s->confirmed |= date->record.had_date && lag_ns <= EVIDENCE_SAME_NS &&
+			lag_ns >= -EVIDENCE_FAR_NS;
 	s->confirmed = is_confirmed(s, &poll, time_ns, facts);
 	s->grade = s->confirmed ? STANDING_BACKED : STANDING_GUESS;
 	if (s->confirmed && !facts->is_old)
@@ -271,19 +308,37 @@ static bool is_ordered(const struct standing *s, const struct aim *aim,
 	       facts->word != SHIFTLINE_WORD_NONE;
 }
 
-/* Detects a jump of the cluster's time. The evidence for the old date does not
- * hold for a new one, and a cold start loses time. A deliberate move counts in
+/* The evidence for a date does not hold for another date. The administrator's
+ * word is evidence itself. A jump back without a step is a cold start, which
+ * has lost time. A jump forward without one is a suspend of this host. */
+static void note_own_jump(struct standing *s,
+			  const struct standing_facts *facts)
+{
+	const struct timesync_clock *own = facts->own;
+
+	if (s->own.epoch != 0) {
+		const bool jumped = has_jumped(&s->own, own);
+
+		if (facts->steps != s->own_steps &&
+		    (jumped || facts->word != s->own_word))
+			s->confirmed = facts->word != SHIFTLINE_WORD_NONE;
+		else if (jumped && own->offset_ns < s->own.offset_ns)
+			s->confirmed = false;
+	}
+	s->own = *own;
+	s->own_steps = facts->steps;
+	s->own_word = facts->word;
+}
+
+/* Detects a deliberate move of the cluster's date, and counts it in
  * aim->orders. */
-static void note_jump(struct standing *s, struct aim *aim,
+static void note_move(struct standing *s, struct aim *aim,
 		      const struct timesync *t,
 		      const struct standing_facts *facts)
 {
-	if (s->line.epoch != 0 && has_jumped(&s->line, &aim->line)) {
+	if (s->line.epoch != 0 && has_jumped(&s->line, &aim->line))
 		s->jumped_ns = aim->line.asof_ns;
-		s->confirmed &= aim->line.offset_ns > s->line.offset_ns;
-	}
 	if (s->line.epoch != 0 && is_ordered(s, aim, t, facts)) {
-		s->confirmed = facts->word != SHIFTLINE_WORD_NONE;
 		s->jumped_ns = 0;
 		s->moved = true;
 		s->moved_ns = aim->line.asof_ns;
@@ -295,19 +350,6 @@ static void note_jump(struct standing *s, struct aim *aim,
 
 /* -- all hosts ------------------------------------------------------------- */
 
-static struct evidence_clock own_clock(const struct hostdate *date,
-				       const struct standing_facts *facts)
-{
-	struct evidence_clock own =
-		hostdate_vote(date, date->last.raw_ns, date->last.wall_ns);
-
-	if (evidence_is_lost(&own, facts->past_ns))
-		own.worth = EVIDENCE_LOST;
-	if (facts->abstains)
-		own.worth = EVIDENCE_ABSENT;
-	return own;
-}
-
 /* Handles a host that has no time to follow. A node may still show the
  * cluster's own time, and grades that. Otherwise it tells its peers only
  * whether its clock has lost its date. */
@@ -315,18 +357,14 @@ static void lack_aim(struct standing *s, struct aim *aim, struct hostdate *date,
 		     const struct timesync *t,
 		     const struct standing_facts *facts)
 {
-	const struct evidence_clock own = own_clock(date, facts);
-	const int64_t time_ns = facts->own_time.low_ns;
+	const struct interval time = own_time_of(date, facts);
+	const bool lost = own_clock(date, facts).worth == EVIDENCE_LOST;
 
-	s->stance = stance_of(own.worth == EVIDENCE_LOST ? EVIDENCE_LOST
-							 : EVIDENCE_ABSENT,
-			      0);
+	s->stance = stance_of(lost ? EVIDENCE_LOST : EVIDENCE_ABSENT, 0);
 	if (t->config.follows)
 		return;
-	if (!interval_is_empty(facts->own_time)) {
-		s->stance = stance_of(own.worth, own.date.low_ns - time_ns);
-		weigh_node(s, aim, t, own, time_ns, facts);
-	}
+	if (!interval_is_empty(time))
+		weigh_node(s, aim, date, t, interval_middle_ns(time), facts);
 	if (t->peer_count == 0)
 		hostdate_alone(date);
 }
@@ -345,9 +383,9 @@ static void weigh(struct standing *s, struct aim *aim, struct hostdate *date,
 		aim->wait =
 			s->grade == STANDING_UNSERVED ? for_service : at_once;
 	} else if (is_own_time(aim)) {
-		weigh_node(s, aim, t, own, time_ns, facts);
+		weigh_node(s, aim, date, t, time_ns, facts);
 	} else {
-		weigh_by_utc(s, facts->own_time, time_ns);
+		weigh_by_utc(s, own_time_of(date, facts), time_ns);
 	}
 	if (s->grade != STANDING_GUESS)
 		return;
@@ -359,9 +397,9 @@ static void weigh(struct standing *s, struct aim *aim, struct hostdate *date,
 		hostdate_unsteered(date, true);
 }
 
-void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
-		     const struct timesync *t,
-		     const struct standing_facts *facts)
+static void follow_aim(struct standing *s, struct aim *aim,
+		       struct hostdate *date, const struct timesync *t,
+		       const struct standing_facts *facts)
 {
 	const struct hostdate_now now = date->last;
 	const int64_t offset_ns =
@@ -386,11 +424,10 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 		aim->breaks = t->disruptions;
 	if (aim->kind == AIM_NONE) {
 		lack_aim(s, aim, date, t, facts);
-		aim->is_guess = s->grade == STANDING_GUESS;
 		return;
 	}
 	if (is_own_time(aim))
-		note_jump(s, aim, t, facts);
+		note_move(s, aim, t, facts);
 	else
 		s->line.epoch = 0;
 	s->moved &= is_own_time(aim);
@@ -406,9 +443,23 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 				facts->word != SHIFTLINE_WORD_NONE);
 		weigh(s, aim, date, t, time_ns, facts);
 	}
-	aim->is_guess = s->grade == STANDING_GUESS;
 	if (s->grade == STANDING_BACKED && evidence_is_date(time_ns))
 		s->backed_ns = offset_ns;
+}
+
+void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
+		     const struct timesync *t,
+		     const struct standing_facts *facts)
+{
+	const struct interval own = own_time_of(date, facts);
+	const bool has_own = !interval_is_empty(own) && !facts->is_old;
+
+	if (has_own)
+		note_own_jump(s, facts);
+	follow_aim(s, aim, date, t, facts);
+	aim->is_guess = s->grade == STANDING_GUESS;
+	if (has_own && s->confirmed && !t->config.follows)
+		hostdate_count_from(date, interval_middle_ns(own));
 }
 
 /* Returns true if NTP clients get about the same time (`served`) as followers

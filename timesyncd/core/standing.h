@@ -44,9 +44,8 @@ struct standing_facts {
 	/* How often the cluster has moved its date by a jump. */
 	uint32_t steps;
 	enum shiftline_word word;
-	/* The cluster's own time at date->last, also while users read UTC;
-	 * empty if it has no bound. */
-	struct interval own_time;
+	/* The cluster's own time, also while users read UTC. */
+	const struct timesync_clock *own;
 	/* True if the time leader has changed, but this host still continues
 	 * the previous leader's time. */
 	bool is_old;
@@ -65,9 +64,14 @@ struct standing_facts {
 /* All zero at first. */
 struct standing {
 	enum standing_grade grade;
-	/* True if the cluster's time has had enough evidence, and no majority
-	 * has contradicted it since. */
+	/* True if the cluster's time has had enough evidence, and has not
+	 * lost it by a jump. */
 	bool confirmed;
+	/* facts->own, ->steps and ->word at the last update that had an own
+	 * time. The epoch is 0 before that. */
+	struct timesync_clock own;
+	uint32_t own_steps;
+	enum shiftline_word own_word;
 	uint32_t stance;
 	/* The cluster's time minus raw time at the last update, if the grade
 	 * was STANDING_BACKED then; otherwise 0. */

@@ -13,35 +13,36 @@
 
 #define HEAD	   "raftfs-date 1\n"
 #define TEXT_BYTES 256
-/* From 1960 to 2229. The kernel takes any such date, and no sum overflows. */
-#define NUMBER_MIN (-NS_PER_SEC * 86400 * 3650)
-#define NUMBER_MAX (INT64_MAX / 9 * 8)
+#define NUMBER_MIN (-NS_PER_SEC * 86400 * 3650) /* 1960 */
 
-enum { SAVED, BOOT, WORTH, BOOTED, SET, VOTE, FOUND, FIELDS };
+enum { SAVED, BOOT, WORTH, BOOTED, SET, VOTE, FOUND, COUNT, HAD_DATE, FIELDS };
 
 static size_t format(const int64_t fields[FIELDS], char text[TEXT_BYTES])
 {
 	size_t bytes = (size_t)snprintf(text, TEXT_BYTES, HEAD);
 
 	for (int i = 0; i < FIELDS; i++)
-		bytes += (size_t)snprintf(text + bytes, TEXT_BYTES - bytes,
-					  "%20" PRId64 "%c", fields[i],
-					  i + 1 < FIELDS ? ' ' : '\n');
+		bytes += (size_t)snprintf(
+			text + bytes, TEXT_BYTES - bytes, "%20" PRId64 "%c",
+			fields[i], i == FOUND || i == HAD_DATE ? '\n' : ' ');
 	return bytes;
 }
 
+/* Fields beyond the end of the text are 0. */
 static bool parse(char text[TEXT_BYTES], int64_t fields[FIELDS])
 {
 	char again[TEXT_BYTES], *at = text + strlen(HEAD);
 
 	for (int i = 0; i < FIELDS; i++) {
 		fields[i] = strtoll(at, &at, 10);
-		if (fields[i] > NUMBER_MAX || fields[i] < NUMBER_MIN)
+		if (fields[i] > HOSTDATE_MOST_NS || fields[i] < NUMBER_MIN)
 			return false;
 	}
 	const size_t bytes = format(fields, again);
+	const size_t old_bytes =
+		strcspn(again + strlen(HEAD), "\n") + sizeof(HEAD);
 
-	return memcmp(text, again, bytes) == 0;
+	return memcmp(text, again, text[old_bytes] ? bytes : old_bytes) == 0;
 }
 
 static struct hostdate_record load(const char *path)
@@ -70,6 +71,8 @@ static struct hostdate_record load(const char *path)
 		.vote_offset_ns = fields[VOTE],
 		.found_ns = fields[FOUND],
 		.saved_ns = fields[SAVED],
+		.count_ns = fields[COUNT],
+		.had_date = fields[HAD_DATE] != 0,
 	};
 }
 
@@ -84,10 +87,11 @@ void datefile_open(struct datefile *file, const char *dir)
 static bool save(const char *path, const struct hostdate_record *record)
 {
 	const int64_t fields[FIELDS] = {
-		[SAVED] = record->saved_ns, [BOOT] = record->boot,
-		[WORTH] = record->worth,    [BOOTED] = record->booted_ns,
-		[SET] = record->set_raw_ns, [VOTE] = record->vote_offset_ns,
-		[FOUND] = record->found_ns,
+		[SAVED] = record->saved_ns,    [BOOT] = record->boot,
+		[WORTH] = record->worth,       [BOOTED] = record->booted_ns,
+		[SET] = record->set_raw_ns,    [VOTE] = record->vote_offset_ns,
+		[FOUND] = record->found_ns,    [COUNT] = record->count_ns,
+		[HAD_DATE] = record->had_date,
 	};
 	char text[TEXT_BYTES];
 	const size_t bytes = format(fields, text);
@@ -104,6 +108,8 @@ static bool has_news(const struct hostdate_record *was,
 		     const struct hostdate_record *is, int64_t age_ns)
 {
 	return is->worth != was->worth || is->set_raw_ns != was->set_raw_ns ||
+	       is->had_date != was->had_date ||
+	       llabs(is->count_ns - was->count_ns) > EVIDENCE_SAME_NS / 4 ||
 	       (is->vote_offset_ns == 0) != (was->vote_offset_ns == 0) ||
 	       llabs(is->booted_ns - was->booted_ns) > EVIDENCE_SAME_NS / 20 ||
 	       (is->saved_ns != 0 && llabs(is->saved_ns - was->saved_ns -

@@ -4,6 +4,9 @@
  *
  *	raftfs-date 1
  *	SAVED BOOT WORTH BOOTED SET VOTE FOUND
+ *	COUNT HAD_DATE
+ *
+ * A file of an earlier release lacks the last line.
  *
  * It is one sector of a fixed length, and is overwritten in place. So a power
  * cut leaves the old or the new text, and no answer waits for fsync(2).

@@ -1,8 +1,6 @@
 /* Shift guarantees in, cluster time out. */
 #include "timesyncd/output/shown.h"
 
-#include <sys/param.h>
-
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "timesyncd/core/reference.h"
@@ -66,7 +64,6 @@ static enum shiftline_word word_of(const struct shown *shown)
 
 static void weigh_date(struct shown *shown, const struct timesync *timeline)
 {
-	const struct timesync_clock *own = &shown->scale.shown;
 	const int64_t log_ns =
 		shown->page != NULL ? shiftpage_read_past(shown->page) : 0;
 	const struct standing_facts facts = {
@@ -74,8 +71,7 @@ static void weigh_date(struct shown *shown, const struct timesync *timeline)
 			log_ns != 0 ? log_ns : hostdate_past_ns(&shown->date),
 		.steps = shown->scale.steps + shown->moves,
 		.word = word_of(shown),
-		.own_time = timesync_clock_at(
-			own, MAX(own->asof_ns, shown->date.last.raw_ns)),
+		.own = &shown->scale.shown,
 		.is_old = shown->scale.waiting,
 		.meshed = shown->plain,
 		.open = shown->open,

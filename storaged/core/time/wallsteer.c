@@ -240,15 +240,13 @@ bool wallsteer_set(struct filetime time, int64_t ts_ns, int64_t by_ns,
 	       filetime_is_shift(order->amount_ns);
 }
 
-bool wallsteer_add_downtime(struct filetime time, int64_t began_ts_ns,
-			    int64_t downtime_ns, struct filetime_order *order)
+bool wallsteer_follow_counts(const struct wallvote_verdict *counts,
+			     struct filetime time, struct filetime_order *order)
 {
-	const struct shiftline *line = &time.line;
-
-	*order = marking(line, FILETIME_STEP, shiftline_word(line));
-	order->amount_ns = units_add_sat(time.shift_ns, downtime_ns);
-	return downtime_ns > 0 && line->origin_ts_ns < began_ts_ns &&
-	       filetime_is_shift(order->amount_ns);
+	*order = marking(&time.line, FILETIME_STEP, shiftline_word(&time.line));
+	order->amount_ns = counts->most.low_ns;
+	return filetime_is_shift(order->amount_ns) &&
+	       order->amount_ns > time.shift_ns + FILETIME_STEP_NS;
 }
 
 /* Fills *order with a step of cluster time if the error is too large to slew;

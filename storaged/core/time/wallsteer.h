@@ -89,13 +89,14 @@ bool wallsteer_take_over(const struct wallsteer_pace *pace,
 			 const struct shiftline *line,
 			 struct filetime_order *order);
 
-/* Cluster time stands still while all nodes are down. Normally the votes then
- * move it. A date that the hosts' clocks may not move must be advanced by the
- * downtime that these clocks have counted. This function fills *order with that
- * step. The epoch began at the log time began_ts_ns. Returns false if there was
- * no downtime, or if cluster time was corrected in this epoch. */
-bool wallsteer_add_downtime(struct filetime time, int64_t began_ts_ns,
-			    int64_t downtime_ns, struct filetime_order *order);
+/* Cluster time stands still while all nodes are down. A date that the hosts'
+ * clocks may not move must still gain that time. So each host counts on from
+ * the last date that it knew (timesyncd/core/hostdate.h). `counts` is the
+ * verdict on these counts. Fills *order with a step to them, or returns false
+ * if no majority of them is later. */
+bool wallsteer_follow_counts(const struct wallvote_verdict *counts,
+			     struct filetime time,
+			     struct filetime_order *order);
 
 /* Extrapolates a range of clock offsets that was measured at the log time
  * asof_ts_ns to the log time ts_ns, at the rate ppb. */

@@ -33,13 +33,14 @@ EOF
 wait_until 20 rfs 1 snapshot window default && echo final | rfs 1 put - /report && sleep 1.1 && rfs 1 rm /report || exit 1
 
 boot_at $FUTURE_S $NOW_S $((NOW_S - 90 * DAY_S))
-wait_until 20 for_each is_guess 1 2 3 && ! grep -q 'date -us' "$W/said" && wait_until 20 dates_files 1 $NOW_S
+wait_until 20 for_each is_guess 1 2 3 && ! grep -q 'date -us' "$W/said" && ! dates_files 1 $FUTURE_S
 ok "one wrong clock beside a lost one dates no file, and status calls the date a guess" $?
-on_host 2 clock set --yes now && wait_until 20 for_each is_sure 1 2 3
+on_host 2 clock set --yes now && wait_until 20 for_each is_sure 1 2 3 && dates_files 1 $NOW_S
 ok "raftfs clock set ends the guess" $?
+boot_at $((FUTURE_S + DAY_S)) $((NOW_S + DAY_S)) $((NOW_S - 89 * DAY_S))
+wait_until 20 for_each is_sure 1 2 3 && dates_files 1 $((NOW_S + DAY_S))
+ok "that date gains the day that the hosts' clocks have counted without power" $?
 
-kernel 1 step $((NOW_S - FUTURE_S)) && kernel 3 step $((90 * DAY_S))
-off_s=([1]=$NOW_S [2]=$NOW_S [3]=$NOW_S)
-boot_at $FUTURE_S $FUTURE_S $FUTURE_S
+boot_at $((2 * FUTURE_S - NOW_S)) $FUTURE_S $((FUTURE_S - 90 * DAY_S))
 wait_until 30 dates_files 1 $FUTURE_S && rfs 1 undelete /report && [ "$(rfs 1 cat /report)" = final ]
 ok "the window outlives a boot of all nodes 34 years later" $?

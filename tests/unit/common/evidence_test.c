@@ -116,6 +116,11 @@ static void one_clock_gives_only_a_guess(void **state)
 	assert_true(interval_contains(alone.date, AT(0)));
 	assert_int_equal(alone.guess_ns, AT(8));
 	assert_false(evidence_backs(&alone, AT(8)));
+	assert_int_equal(tie.rank, EVIDENCE_NONE);
+	assert_int_equal(
+		WEIGH(3, CLOCK(BOOTED, 0), CLOCK(BOOTED, 8), CLOCK(BOOTED, 9))
+			.rank,
+		EVIDENCE_NONE);
 	assert_false(evidence_backs(&tie, AT(0)));
 	assert_false(evidence_backs(&tie, AT(8)));
 	assert_false(evidence_backs(&both, AT(0)));

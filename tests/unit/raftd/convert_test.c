@@ -101,7 +101,7 @@ static void the_other_kinds_survive(void **state)
 		{ .type = RAFT_MSG_VOTE_REPLY, .from = 1, .to = 2, .term = 3,
 		  .vote_reply = { .pre = true, .granted = true,
 				  .promise_age_ns = 18,
-				  .supported_term = 2, .cold = true },
+				  .supported_term = 2 },
 		  .time = { 11, true, 12, RAFT_TRUST_DOUBTED, 3, 14, 15, 16 } },
 		{ .type = RAFT_MSG_APPEND_REPLY, .from = 1, .to = 2, .term = 3,
 		  .append_reply = { .accepted = true, .match_index = 4,

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "common/crc32c.h"
-#include "common/evidence.h"
 #include "common/units.h"
 #include "raftd/memofile.h"
 
@@ -23,7 +22,6 @@ struct fixture {
 	struct work_pool *worker;
 	struct raft *raft;
 	struct memofile *file;
-	int64_t stepped_ns; /* the wall clock */
 };
 
 /* A cluster of one, whose timeline is its raw clock plus 1000 s. */
@@ -32,7 +30,7 @@ static void tick(struct fixture *f, int64_t raw_ns)
 	struct raft_event event = {
 		.type = RAFT_EV_TICK,
 		.now = {.raw_ns = raw_ns,
-			.wall_ns = raw_ns + 1000 * NS_PER_SEC + f->stepped_ns},
+			.wall_ns = raw_ns + 1000 * NS_PER_SEC},
 	};
 	struct raft_effects effects;
 	struct raft_view view;
@@ -118,17 +116,6 @@ static void writes_become_rare_and_the_last_is_at_the_end(void **state)
 	assert_int_equal(load(f).memo.known.time.low_ns, 1200 * NS_PER_SEC);
 }
 
-static void a_step_of_the_wall_clock_is_written_at_once(void **state)
-{
-	struct fixture *f = *state;
-
-	for (int64_t s = 1; s <= 200; s++)
-		tick(f, s * NS_PER_SEC);
-	f->stepped_ns = EVIDENCE_LEAST_NS;
-	tick(f, 201 * NS_PER_SEC);
-	assert_int_equal(load(f).memo.wall_lead_ns, -f->stepped_ns);
-}
-
 static void flip(const struct fixture *f, int at, bool seal)
 {
 	uint8_t image[BYTES];
@@ -168,7 +155,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_new_epoch_is_written_at_once),
 		TEST(writes_become_rare_and_the_last_is_at_the_end),
-		TEST(a_step_of_the_wall_clock_is_written_at_once),
 		TEST(another_boot_is_recognised),
 		TEST(a_damaged_file_is_ignored),
 	};

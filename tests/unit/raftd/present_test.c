@@ -452,39 +452,14 @@ static void a_rescue_goes_on_from_the_present(void **state)
 	assert_ahead(w, 0, 3 * NS_PER_MS);
 }
 
-/* The timeline has stood still for `down_ns`, and the leader knows that the
- * clocks have counted `counted_ns` of it. */
-static void assert_downtime(struct world *w, int64_t down_ns,
-			    int64_t counted_ns)
-{
-	assert_ahead(w, -down_ns - NS_PER_MS, -down_ns + NS_PER_MS);
-	assert_true(llabs(view_of(w, leader_of(w)).downtime_ns - counted_ns) <=
-		    NS_PER_MS);
-}
-
-static void a_reboot_of_all_only_counts_the_downtime(void **state)
+static void no_wall_clock_moves_the_timeline_after_a_reboot(void **state)
 {
 	struct world *w = begin(state, NODES);
 
-	/* The timeline is a minute from each wall clock, either way. */
+	restart_all(w, HOUR_NS, true);
 	for (uint32_t id = 1; id <= NODES; id++)
-		w->nodes[id].ahead.wall_ns = (id == 1 ? 60 : -60) * NS_PER_SEC;
-	restart_all(w, 10 * NS_PER_SEC, true);
-	assert_downtime(w, 10 * NS_PER_SEC, 10 * NS_PER_SEC);
-}
-
-static void one_wall_clock_does_not_lengthen_the_downtime(void **state)
-{
-	struct world *w = begin(state, NODES);
-	int64_t down_ns = 0;
-
-	for (uint32_t id = 1; id <= NODES; id++) {
-		restart_all(w, 10 * NS_PER_SEC, true);
 		w->nodes[id].ahead.wall_ns = DAY_NS;
-		down_ns += 10 * NS_PER_SEC;
-		assert_downtime(w, down_ns, 10 * NS_PER_SEC);
-		w->nodes[id].ahead.wall_ns = 0;
-	}
+	assert_ahead(w, -HOUR_NS - NS_PER_MS, -HOUR_NS + NS_PER_MS);
 }
 
 /* Node 1 has waited longer, and wins the first election. */
@@ -500,18 +475,6 @@ static void one_wrong_wall_clock_does_not_date_a_new_cluster(void **state)
 	assert_ahead(w, -NS_PER_MS, NS_PER_MS);
 }
 
-static void only_a_cold_start_has_a_downtime(void **state)
-{
-	struct world *w = begin(state, NODES);
-	uint32_t candidate, voter;
-
-	restart_all(w, HOUR_NS, true);
-	assert_downtime(w, HOUR_NS, HOUR_NS);
-	pick(w, &candidate, &voter);
-	elect(w, candidate, voter);
-	assert_int_equal(view_of(w, candidate).downtime_ns, 0);
-}
-
 static void wall_clocks_that_went_back_do_not_take_time_along(void **state)
 {
 	struct world *w = begin(state, 1);
@@ -519,43 +482,7 @@ static void wall_clocks_that_went_back_do_not_take_time_along(void **state)
 	stop(w, 1, true);
 	w->nodes[1].ahead.wall_ns = -DAY_NS;
 	start(w, 1);
-	assert_downtime(w, 0, 0);
-}
-
-static void clocks_that_were_set_back_still_count_a_power_cut(void **state)
-{
-	struct world *w = begin(state, NODES);
-
-	for (uint32_t id = 1; id <= NODES; id++)
-		w->nodes[id].ahead.wall_ns = -2 * HOUR_NS;
-	restart_all(w, HOUR_NS, true);
-	assert_downtime(w, HOUR_NS, HOUR_NS);
-}
-
-static void an_error_that_utc_has_shown_is_not_kept(void **state)
-{
-	struct world *w = begin(state, 1);
-	struct raft_now *ahead = &w->nodes[1].ahead;
-
-	ahead->wall_ns = -DAY_NS;
-	ahead->utc_ns = UTC_NS + w->now_ns;
-	stop(w, 1, true);
-	run(w, 10 * NS_PER_SEC);
-	ahead->wall_ns = ahead->utc_ns = 0;
-	start(w, 1);
-	assert_downtime(w, 10 * NS_PER_SEC, 10 * NS_PER_SEC);
-}
-
-static void a_lead_of_years_is_not_added_to_a_corrected_clock(void **state)
-{
-	struct world *w = begin(state, 1);
-
-	w->nodes[1].ahead.wall_ns = -3650 * DAY_NS;
-	stop(w, 1, true);
-	run(w, 10 * NS_PER_SEC);
-	w->nodes[1].ahead.wall_ns = 0;
-	start(w, 1);
-	assert_downtime(w, 10 * NS_PER_SEC, 10 * NS_PER_SEC);
+	assert_ahead(w, 0, 0);
 }
 
 /* No node has an upper bound then. `cold` has just started, the other has not.
@@ -585,7 +512,6 @@ static void follow_without_a_bound(struct world *w, bool candidate_is_cold)
 	start(w, cold);
 	assert_ahead(w, -NS_PER_MS, 0);
 	assert_int_equal(leader_of(w), candidate);
-	assert_int_equal(view_of(w, candidate).downtime_ns, 0);
 }
 
 static void a_warm_voter_counts_from_an_entry_without_a_bound(void **state)
@@ -667,14 +593,9 @@ int main(void)
 		TEST(the_leader_corrects_a_leap_that_nobody_noticed),
 		TEST(a_rebooted_node_with_a_wrong_wall_clock_moves_nothing),
 		TEST(a_rescue_goes_on_from_the_present),
-		TEST(a_reboot_of_all_only_counts_the_downtime),
-		TEST(one_wall_clock_does_not_lengthen_the_downtime),
+		TEST(no_wall_clock_moves_the_timeline_after_a_reboot),
 		TEST(one_wrong_wall_clock_does_not_date_a_new_cluster),
-		TEST(only_a_cold_start_has_a_downtime),
 		TEST(wall_clocks_that_went_back_do_not_take_time_along),
-		TEST(clocks_that_were_set_back_still_count_a_power_cut),
-		TEST(an_error_that_utc_has_shown_is_not_kept),
-		TEST(a_lead_of_years_is_not_added_to_a_corrected_clock),
 		TEST(a_warm_voter_counts_from_an_entry_without_a_bound),
 		TEST(a_warm_candidate_counts_from_an_entry_without_a_bound),
 		TEST(a_timeline_is_hidden_until_a_quorum_can_bound_it),

@@ -301,6 +301,7 @@ static void the_layout_is_what_the_manual_says(void **state)
 		BODY(host), BODY(date_offset_ns), BODY(date_set_raw_ns),
 		BODY(date_worth), BODY(has_rival), BODY(pause_cycles),
 		BODY(pause_raw_ns), BODY(pause_khz), BODY(date_is_guess),
+		BODY(date_count_ns),
 	};
 	const size_t count = sizeof(fields) / sizeof(fields[0]);
 	FILE *manual = fopen("man/raftfs-clockpage.5", "r");

@@ -108,7 +108,7 @@ static void a_mesh_begins_at_the_median(void **state)
 		three(sign * 8 * HOUR, 0, -sign * HOUR);
 		assert_true(settles_at(0));
 		assert_int_equal(mesh->carried_count, 1);
-		assert_false(is_open(2));
+		assert_true(is_open(2)); /* one clock alone shows that date */
 		end();
 	}
 }

@@ -59,7 +59,7 @@ static void update(uint32_t index)
 	now.raw_ns = now.boot_ns = raw_ns;
 	(void)hostdate_look(&host->date, now);
 	host->aim.line = cluster;
-	own.own_time = timesync_clock_at(&cluster, raw_ns);
+	own.own = &cluster;
 	standing_update(&host->standing, &host->aim, &host->date,
 			&host->timeline, &own);
 }
@@ -181,6 +181,8 @@ static void a_date_without_a_majority_of_clocks_is_a_guess(void **state)
 	begin(0, HOUR, LOST, 0);
 	assert_guess(true);
 	assert_non_null(strstr(hosts[1].aim.wait.why, "raftfs clock set"));
+	begin(-HOUR, 0, HOUR, 0);
+	assert_guess(true);
 	/* As after a short power cut. */
 	begin(20 * S, 20 * S, LOST, 0);
 	assert_guess(true);
@@ -246,15 +248,44 @@ static void only_the_word_ends_a_setting(void **state)
 	assert_int_equal(hosts[0].date.record.worth, EVIDENCE_STEERED);
 }
 
+/* All hosts boot again. Their battery clocks have counted these times. */
+static void reboot(const int64_t counted_ns[NODES])
+{
+	for (uint32_t i = 0; i < NODES; i++) {
+		struct hostdate was = hosts[i].date;
+
+		was.last.wall_ns += counted_ns[i];
+		hosts[i].standing = (struct standing){0};
+		hostdate_init(&hosts[i].date, &was.record, was.record.boot + 1,
+			      was.last);
+	}
+	exchange();
+}
+
 static void a_word_that_stands_outranks_all_clocks(void **state)
 {
 	(void)state;
 	begin(HOUR, HOUR, HOUR, HOUR);
-	WAITS(0, AIM_FOR_EVER);
+	assert_guess(true);
 	facts.word = SHIFTLINE_WORD_HELD;
-	exchange();
+	facts.steps++;
+	jump(0);
 	assert_guess(false);
 	WAITS(FOLLOWER, 0);
+}
+
+static void after_a_boot_only_most_counts_back_the_word(void **state)
+{
+	(void)state;
+	begin(HOUR, HOUR, HOUR, DOWN);
+	facts.steers = false;
+	facts.word = SHIFTLINE_WORD_HELD;
+	facts.steps++;
+	jump(0);
+	reboot((int64_t[]){0, 0, HOUR});
+	assert_guess(false);
+	reboot((int64_t[]){LOST, HOUR, LOST});
+	assert_guess(true);
 }
 
 static void one_node_with_utc_outranks_the_clocks_of_two(void **state)
@@ -337,6 +368,7 @@ int main(void)
 		cmocka_unit_test(one_node_with_utc_outranks_the_clocks_of_two),
 		cmocka_unit_test(only_the_word_ends_a_setting),
 		cmocka_unit_test(a_word_that_stands_outranks_all_clocks),
+		cmocka_unit_test(after_a_boot_only_most_counts_back_the_word),
 		cmocka_unit_test(
 			a_follower_takes_only_a_time_that_ntp_clients_get),
 		cmocka_unit_test(a_step_is_an_order_but_a_cold_start_is_none),

@@ -173,22 +173,30 @@ static void booted_clocks_never_step_the_date_back(void **state)
 	assert_int_equal(run.orders, 0);
 }
 
-static void a_downtime_is_added_once(void **state)
+static void the_word_follows_only_most_counts_forward(void **state)
 {
-	struct run run = new_run(50000, false);
+	struct run run = new_run(0, false);
+	struct wallvote counts[3] = {
+		{.shift = {DAY_NS, DAY_NS}, .worth = EVIDENCE_BOOTED},
+		{.shift = {9 * DAY_NS, 9 * DAY_NS}, .worth = EVIDENCE_BOOTED},
+		{.shift = {DAY_NS, DAY_NS}, .worth = EVIDENCE_BOOTED},
+	};
 	struct filetime_order order;
 
 	(void)state;
-	pass(&run, DAY_NS);
-	const int64_t shift_ns = run.time.shift_ns;
-	const int64_t ts_ns = START_NS + run.age_ns + 1;
-	struct filetime time = filetime_enter_epoch(run.time, 1);
+	assert_true(wallsteer_set(run.time, START_NS, -HOUR_NS, &order));
+	assert_int_equal(filetime_steer(&run.time, START_NS, &order),
+			 RFS_ERR_OK);
+	struct wallvote_verdict verdict = weigh(&run, counts, 2);
 
-	assert_false(wallsteer_add_downtime(time, ts_ns, 0, &order));
-	assert_true(wallsteer_add_downtime(time, ts_ns, 7 * DAY_NS, &order));
-	assert_int_equal(filetime_steer(&time, ts_ns, &order), RFS_ERR_OK);
-	assert_true(llabs(time.shift_ns - shift_ns - 7 * DAY_NS) < NS_PER_MS);
-	assert_false(wallsteer_add_downtime(time, ts_ns, 7 * DAY_NS, &order));
+	assert_false(wallsteer_follow_counts(&verdict, run.time, &order));
+	verdict = weigh(&run, counts, 3);
+	assert_true(wallsteer_follow_counts(&verdict, run.time, &order));
+	assert_int_equal(filetime_steer(&run.time, START_NS, &order),
+			 RFS_ERR_OK);
+	assert_int_equal(run.time.shift_ns, DAY_NS);
+	assert_int_equal(shiftline_word(&run.time.line), SHIFTLINE_WORD_HELD);
+	assert_false(wallsteer_follow_counts(&verdict, run.time, &order));
 }
 
 static const int64_t odd_ppb[] = {480000,    -500000,	900000,
@@ -306,7 +314,7 @@ int main(void)
 		cmocka_unit_test(a_leader_with_a_wrong_utc_moves_nothing),
 		cmocka_unit_test(nor_does_it_when_only_one_other_node_votes),
 		cmocka_unit_test(a_new_leader_keeps_the_rate_without_votes),
-		cmocka_unit_test(a_downtime_is_added_once),
+		cmocka_unit_test(the_word_follows_only_most_counts_forward),
 		cmocka_unit_test(clocks_that_were_set_tell_no_rate),
 		cmocka_unit_test(booted_clocks_never_step_the_date_back),
 	};

@@ -122,7 +122,8 @@ static void a_majority_moves_it_as_far_as_it_agrees(void **state)
 	struct leader l = new_leader(3);
 
 	(void)state;
-	assert_int_equal(ROUND(&l, booted(9000), booted(3600)), 3600);
+	assert_int_equal(ROUND(&l, booted(9000), booted(3600)), 0);
+	assert_int_equal(ROUND(&l, booted(3620), booted(3600)), 3600);
 	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_NONE);
 }
 
