@@ -131,6 +131,7 @@ static void judge(struct lag_gauge *gauge, int64_t now_raw_ns)
 	const int64_t age_ns = now_raw_ns - gauge->current_raw_ns;
 
 	gauge->stalled_ns = now_raw_ns - gauge->moved_raw_ns;
+	gauge->has_stalled |= gauge->stalled_ns >= HOPELESS_STALLED_NS;
 	gauge->lag_ns = estimate_ns(gauge);
 	if (age_ns < YOUNG_NS || gauge->step_count < 2)
 		gauge->lag_ns = MIN(gauge->lag_ns, age_ns);
@@ -150,6 +151,7 @@ static void pursue(struct lag_gauge *gauge, uint64_t taken_bytes,
 		    now_raw_ns - gauge->goal_raw_ns < PROMPT_NS) {
 			gauge->current_raw_ns = now_raw_ns;
 			gauge->step_count = 0;
+			gauge->has_stalled = false;
 		}
 		gauge->goal_bytes = behind_bytes;
 		gauge->goal_raw_ns = now_raw_ns;
@@ -238,11 +240,15 @@ static struct raft_budget budget_of(const struct lag_gauge *gauge)
 	const double lag_sec = (double)estimate_ns(gauge) / 1e9;
 	const double bytes = (double)rate_of(gauge) *
 			     MAX(2 / (1 + lag_sec * lag_sec), 0.125);
+	/* One step after a long stall does not make a hopeless witness sound.
+	 */
+	const int64_t lag_ns =
+		gauge->has_stalled ? estimate_ns(gauge) : gauge->lag_ns;
 
 	return (struct raft_budget){
 		.bytes_per_sec = (uint32_t)MAX(MIN(bytes, (double)BUDGET_MAX),
 					       (double)BUDGET_MIN),
-		.slows_writers = gauge->lag_ns < HOPELESS_NS &&
+		.slows_writers = lag_ns < HOPELESS_NS &&
 				 gauge->stalled_ns < HOPELESS_STALLED_NS,
 	};
 }

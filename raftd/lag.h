@@ -75,6 +75,8 @@ struct lag_gauge {
 	/* How many calls of lag_note() have seen the consumer make progress
 	 * since it was last up to date (current_raw_ns). */
 	uint64_t step_count;
+	/* True if it has made no progress for 5 s since then. */
+	bool has_stalled;
 };
 
 /* All zero at first. */

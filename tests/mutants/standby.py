@@ -12,7 +12,7 @@ SIMULATED = {
                           'false'),
     'n10-never-slows': (MUTATION, 'if (delay_ns == 0 || !may_be_slowed(command))',
                         'if (true || !may_be_slowed(command))'),
-    'n11-waits-for-hopeless': (LAG, 'gauge->lag_ns < HOPELESS_NS && gauge->stalled_ns < HOPELESS_STALLED_NS', 'true'),
+    'n11-waits-for-hopeless': (LAG, 'lag_ns < HOPELESS_NS && gauge->stalled_ns < HOPELESS_STALLED_NS', 'true'),
 }
 TESTED = {
     'e8-judges-bursts': (LAG, 'if (age_ns < YOUNG_NS || gauge->step_count < 2)', 'if (age_ns < 0)'),

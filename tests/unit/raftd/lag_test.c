@@ -258,6 +258,18 @@ static void a_hopeless_or_silent_witness_is_away(void **state)
 	assert_true(slow()->is_away && !s.lag.budget.slows_writers);
 }
 
+static void one_step_after_a_stall_slows_no_writer(void **state)
+{
+	(void)state;
+	s.view.peers[SLOW].condition = RAFT_UNFIT_WITNESS;
+	commit(300, 32 * KIB);
+	run(6, 0);
+	assert_true(slow()->is_away);
+	look(32 * KIB * LOOKS_PER_SEC);
+	assert_int_equal(slow()->stalled_ns, 0);
+	assert_true(slow()->is_away && !s.lag.budget.slows_writers);
+}
+
 static void a_witness_tells_how_fast_it_applies(void **state)
 {
 	(void)state;
@@ -287,6 +299,7 @@ int main(void)
 		TEST(the_budget_holds_the_lag_of_many_writers),
 		TEST(a_witness_that_does_not_vote_yet_has_a_budget),
 		TEST(a_hopeless_or_silent_witness_is_away),
+		TEST(one_step_after_a_stall_slows_no_writer),
 		TEST(a_witness_tells_how_fast_it_applies),
 	};
 
