@@ -91,6 +91,7 @@ names_n3() {
 }
 
 corrects_itself() {
+	n3_is SYNCED || return
 	echo 'n3$ raftfs clock'
 	on n3 clock && is_near "$(metric n3 clock_host_offset_seconds)" "$AHEAD_S" &&
 		is_near "-1e6 * $(metric n3 clock_drift_ratio)" "$FAST_PPM"
@@ -143,10 +144,11 @@ bound_grows() {
 
 is_back() {
 	local now
+	n3_is SYNCED || return
 	echo 'n3$ raftfs clock'
 	on n3 clock | sed -n 1,2p
 	now=$(metric n3 clock_bound_seconds)
-	n3_is SYNCED && [[ $now == [0-9]* ]] && holds "$now < $bound"
+	[[ $now == [0-9]* ]] && holds "$now < $bound"
 }
 
 write_meanwhile() { echo "written while n3 was away" | on n1 put - /meanwhile >/dev/null; }
