@@ -210,7 +210,7 @@ $B/tests/bench/raft/helpers.a: $(call objs,tests/bench/raft)
 # Preloaded by system tests to give a process a bad clock or disk.
 SHIMS := $(patsubst tests/system/shim/%.c,$B/%.so,$(wildcard tests/system/shim/*.c))
 all: $(SHIMS)
-$(SHIMS): $B/%.so: tests/system/shim/%.c
+$(SHIMS): $B/%.so: tests/system/shim/%.c | $B/deps-found
 	@mkdir -p $(@D)
 	$(call say,CC)$(CC) $(LANGUAGE) -O2 -fPIC -shared -Wall -Wextra $(WERROR) -o $@ $< -ldl
 
