@@ -31,7 +31,9 @@ ok "the oldest point has ended, although it would expire last, and its undo says
 echo "# left: $(points)"
 # On a slow host, the writer's wait may have ended that point too.
 ! has_ended "$newest" || { rm "$W/n2/data/ballast"* && newest=$(job 8M 1h); } || exit 1
-leave_free 14 && wait_until 60 has_ended "$newest" && put /note 100
+# The space of the oldest point may still arrive, so the disk is filled again and again.
+ends_by_filling() { has_ended "$newest" || ! { leave_free 14 2>/dev/null || true; }; }
+wait_until 60 ends_by_filling && put /note 100
 ok "a disk that fills ends points without a writer, too" $?
 
 space() { rfs 2 --json df | jq ".$1_bytes"; }
