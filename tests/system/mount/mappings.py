@@ -88,7 +88,10 @@ def conflict(path, other, fill, **start):
     """
     for attempt in range(10):
         fd, pages = mapped(f'{path}.{attempt}', **start)
-        pages[:len(fill)] = fill
+        # One large memcpy stores its first bytes last. A sync(2) before that would write them as zeros, and no hole.
+        for start_at in range(0, len(fill), PAGE):
+            part = fill[start_at:start_at + PAGE]
+            pages[start_at:start_at + len(part)] = part
         write_synced(f'{other}.{attempt}', b'w', 0)
         if sync_fails(fd):
             return f'{other}.{attempt}'
@@ -104,7 +107,8 @@ def one_byte(path, other):
 def lost_to_a_conflict(path, other):
     damaged = conflict(path, other, b'm' * 2 * MIB, size=2 * MIB)
     try:
-        assert 0 not in content_of(damaged)
+        content = content_of(damaged)
+        assert 0 not in content, f'{content.count(0)} zeros, from {content.find(0)} on'
     except OSError as error:
         assert error.errno == errno.EIO
 
