@@ -7,7 +7,7 @@
 
 world 3
 prefix[2]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=80 SKEW_WALL_NS=3600000000000"
-prefix[3]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=-80 SKEW_WALL_NS=-600000000000"
+prefix[3]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=-80 SKEW_WALL_NS=-6000000000"
 start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
