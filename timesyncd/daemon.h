@@ -80,6 +80,7 @@ struct daemon {
 	/* Raw time at which all nodes were last asked whether their wall clocks
 	 * agree with the cluster's date. */
 	int64_t polled_ns;
+	uint64_t guess_s; /* for how long the date has been a guess */
 	int64_t started_ns; /* raw time of the start */
 	int64_t drift_saved_ns;
 	enum timesync_quality quality; /* as last reported to the supervisor */

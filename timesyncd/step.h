@@ -32,8 +32,8 @@ void step_open_date(struct daemon *daemon, const char *dir);
 void step_raise_only(struct daemon *daemon);
 
 /* Call once a second. Checks whether another time daemon keeps the host's
- * clock, and saves the date. While a correction of the host's clock waits for
- * the other nodes' votes on the date, it also asks those nodes. */
+ * clock, and saves the date. It logs a lasting guess, and asks the other nodes
+ * while the date or a correction of the host's clock waits for their votes. */
 void step_keep_date(struct daemon *daemon);
 
 /* Adjusts the host's clock without publishing the time. Call it during a fast
