@@ -21,6 +21,8 @@ STORMS = {
     'i23-never-asked': (CORE + 'polling.c', 't->peers[i].party.agreed = true;', '{}'),
     'i23-opens': (DISPUTE, 'if (party->dissents && may_open(t, peer, raw_ns))', 'if (false)'),
     'i23-old-votes': (DISPUTE, 'peer->claim.valid = false;', ''),
+    'i23-old-requests': (DISPUTE, 'peer->schedule.sent_ns < t->dispute.round_ns', 'false'),
+    'i23-right-source-waits': (DISPUTE, 'source == NULL || was_right', 'source == NULL || (was_right && false)'),
     'i23-covers': (DISPUTE, 'if (!t->dispute.open) return both;', 'return both;'),
     'i23-covers-all': (DISPUTE, 'if (is_reference(t, peer) && peer->claim.valid &&', 'if (false &&'),
     'i23-not-alone': (UTC, 'peer->truechimer && !t->dispute.open', 'peer->truechimer'),

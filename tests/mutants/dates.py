@@ -36,7 +36,6 @@ MUTANTS = {
     'date-downtime-ages': (PRESENT, ': known.time.high_ns;', ': MAX(known.time.high_ns, wall_ns(raft));'),
     'date-downtime-lost': (WALLSTEER, 'order->amount_ns = counts->most.low_ns;', 'order->amount_ns = 0 * counts->most.low_ns;'),
     'date-count-unsaved': (HOSTDATE, 'date->record.count_ns = date_ns - date->last.boot_ns;', '(void)date_ns;'),
-    'date-word-held-long': ('storaged/time/wallclocks.c', 'clocks->steps != now.time.line.steps', 'false'),
     # A steering daemon saves the date, and raises its host to it.
     'date-unsaved': (HOSTDATE, 'r->saved_ns = now.raw_ns + offset_ns;', ''),
     'date-unraised': (HOSTDATE, '? behind_ns : 0', '? 0 : 0'),

@@ -50,7 +50,7 @@ BY_STANCES = {
     'stance-impatient': (STANDING, 'llabs(own_ns) <= EVIDENCE_FAR_NS ?', 'true ?'),
     'stance-no-majority': (STANDING, '!interval_contains(most, time_ns)', 'false'),
     'stance-utc': (STANDING, 'peer->stance & HOLDS_UTC', 'false'),
-    'stance-stale-date': (STANDING, 'date.low_ns <= time_ns)', 'true)'),
+    'stance-stale-date': (STANDING, 'poll->verdict.date.low_ns <= time_ns)', 'true)'),
     'stance-tie-yields': (STANDING, 'return !facts->open;', 'return true;'),
     'stance-unserved': (STANDING, 'count_sources(t, UNSERVED) == count', 'false'),
     'stance-other-time-served': (STANDING, 'interval_widen(told, EVIDENCE_SAME_NS), time)', 'time, time)'),

@@ -23,10 +23,20 @@ static struct interval claim_at(const struct timesync *t,
 			  claim->measured_ns);
 }
 
-/* Opens a dispute, because `source` contradicts our error bound. Earlier
- * answers of all peers become invalid, and those peers are asked again. Answers
- * that arrived after asked_ns stay valid, because they are as new as the answer
- * of `source`. */
+/* Makes the peer's last answer invalid, and asks the peer again. */
+static void recall(struct timesync *t, struct peer *peer, int64_t raw_ns)
+{
+	peer->party.recalled |= peer->claim.valid;
+	peer->claim.valid = false;
+	peer->schedule.next_ns = MIN(peer->schedule.next_ns, raw_ns);
+	if (t->config.peer_public[peer - t->peers] &&
+	    !peer->schedule.outstanding)
+		state_hurry_public(peer, raw_ns);
+}
+
+/* Opens a dispute, because `source` contradicts our error bound. An answer
+ * stays valid only if its request left with that of `source`, or later. A pause
+ * may lie between an earlier request and the answer of `source`. */
 static void open_dispute(struct timesync *t, const struct peer *source,
 			 int64_t asked_ns, int64_t raw_ns)
 {
@@ -34,16 +44,15 @@ static void open_dispute(struct timesync *t, const struct peer *source,
 	t->dispute.by_reference = is_reference(t, source);
 	t->dispute.source = source->id;
 	t->dispute.claim = source->claim.witness;
+	t->dispute.round_ns = t->dispute.by_reference
+				      ? MIN(asked_ns, source->schedule.sent_ns)
+				      : 0;
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct peer *peer = &t->peers[i];
 
-		if (peer->heard_ns >= asked_ns)
-			continue;
-		peer->party.recalled |= peer->claim.valid;
-		peer->claim.valid = false;
-		peer->schedule.next_ns = MIN(peer->schedule.next_ns, raw_ns);
-		if (t->config.peer_public[i] && !peer->schedule.outstanding)
-			state_hurry_public(peer, raw_ns);
+		if (peer->heard_ns < asked_ns ||
+		    peer->schedule.sent_ns < t->dispute.round_ns)
+			recall(t, peer, raw_ns);
 	}
 	if (!state_is_news(t, raw_ns, source))
 		return;
@@ -102,6 +111,8 @@ void dispute_note_answer(struct timesync *t, struct peer *peer,
 	if (party->dissents && may_open(t, peer, raw_ns))
 		open_dispute(t, peer, asked_ns, raw_ns);
 	party->agreed = !party->dissents;
+	if (t->dispute.open && party->agreed && asked_ns < t->dispute.round_ns)
+		recall(t, peer, raw_ns);
 	/* If most references contradict us, our oscillator's rate may have
 	 * changed, so forget the measured rate. Answers that are extrapolated
 	 * at the old rate would never agree with each other. */
@@ -158,9 +169,15 @@ void dispute_settle(struct timesync *t, int64_t raw_ns, bool confirmed)
 		return;
 
 	struct peer *source = state_peer(t, t->dispute.source);
+	/* In an outage, our interval may widen until it covers the source's
+	 * time. A source whose time the majority then confirms has not lost. */
+	const bool was_right =
+		confirmed &&
+		interval_meets(claim_at(t, &t->dispute.claim, raw_ns),
+			       bound_truth_at(&t->truth, raw_ns, t->rate));
 
 	t->dispute = (struct dispute){0};
-	if (source == NULL)
+	if (source == NULL || was_right)
 		return;
 
 	struct dispute_party *party = &source->party;

@@ -51,6 +51,7 @@ struct dispute {
 	bool overruled; /* most references have contradicted the bound */
 	uint32_t source;
 	struct bound_witness claim;
+	int64_t round_ns; /* raw time at which the source was asked */
 };
 
 /* Compares an accepted answer of `peer` with our error bound. A contradiction

@@ -37,6 +37,10 @@ static void a_single_host_keeps_its_bound(void **state)
 	/* The last server to fall silent must not decide alone. */
 	run_storm("storm_mixed", 10, 1);
 	run_storm("storm_mixed", 57, 1);
+	/* A server that was right in one dispute must open the next. */
+	run_storm("storm_mixed", 5196, 1);
+	/* Answers from before a pause arrive after a true request has left. */
+	run_storm("storm_mixed", 6090, 1);
 	run_storm("storm_mixed", FIRST_SEED, 6);
 	run_storm("storm_own", FIRST_SEED, 2);
 }
