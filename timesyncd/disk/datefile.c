@@ -99,7 +99,10 @@ static bool save(const char *path, const struct hostdate_record *record)
 
 	if (fd < 0)
 		return false;
-	const bool written = write(fd, text, bytes) == (ssize_t)bytes;
+	/* The event loop must not wait for the disk, so it only starts it. */
+	const bool written =
+		write(fd, text, bytes) == (ssize_t)bytes &&
+		sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE) == 0;
 
 	return close(fd) == 0 && written;
 }

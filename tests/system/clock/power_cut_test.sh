@@ -12,7 +12,7 @@ off_s=([1]=$NOW_S [2]=$NOW_S [3]=$NOW_S)
 
 boot_at() { # seconds for each node
 	local n
-	stop 1 2 3
+	for_each crash 1 2 3
 	cat /proc/sys/kernel/random/uuid >"$W/boot"
 	for n in 1 2 3; do
 		kernel $n step $((${!n} - off_s[n]))
