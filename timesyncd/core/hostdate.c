@@ -10,13 +10,17 @@
 #define STEP_LEAST_NS (EVIDENCE_SAME_NS + 100 * NS_PER_MS)
 
 /* The count keeps the distance from the wall clock that it had in the last
- * boot. In a first boot, it begins at the wall clock. */
+ * boot. In a first boot, it begins at the wall clock. So it does if it would
+ * lie before the saved date, because the battery clock was then set back. */
 static int64_t resumed_count_ns(const struct hostdate_record *was,
-				int64_t booted_ns)
+				struct hostdate_now now)
 {
-	const int64_t count_ns = units_add_sat(
+	const int64_t booted_ns = now.wall_ns - now.boot_ns;
+	int64_t count_ns = units_add_sat(
 		booted_ns, units_add_sat(was->count_ns, -was->booted_ns));
 
+	if (count_ns < was->saved_ns - now.boot_ns - EVIDENCE_FAR_NS)
+		count_ns = booted_ns;
 	if (was->boot != 0 && was->count_ns == 0)
 		return 1; /* a count in 1970 has lost its date */
 	return MIN(MAX(count_ns, 1), HOSTDATE_MOST_NS);
@@ -36,7 +40,7 @@ static void begin_boot(struct hostdate *date, uint32_t boot,
 		.booted_ns = wall_ns - date->last.boot_ns,
 		.found_ns = saved_ns,
 		.saved_ns = saved_ns,
-		.count_ns = resumed_count_ns(was, wall_ns - date->last.boot_ns),
+		.count_ns = resumed_count_ns(was, date->last),
 	};
 }
 

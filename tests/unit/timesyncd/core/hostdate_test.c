@@ -139,6 +139,18 @@ static void a_steered_vote_counts_a_suspend(void **state)
 	expect(EVIDENCE_STEERED, 0);
 }
 
+static void the_count_keeps_its_distance_unless_it_goes_back(void **state)
+{
+	(void)state;
+	boot(DATE_NS + 24 * HOUR);
+	hostdate_settle(&date, DATE_NS - now.raw_ns, true);
+	hostdate_count_from(&date, DATE_NS);
+	boot(DATE_NS + 25 * HOUR);
+	assert_int_equal(hostdate_count_ns(&date), DATE_NS + HOUR);
+	boot(DATE_NS + 2 * HOUR);
+	assert_int_equal(hostdate_count_ns(&date), DATE_NS + 2 * HOUR);
+}
+
 static void a_booted_vote_outlasts_a_step_until_it_is_settled(void **state)
 {
 	(void)state;
@@ -183,6 +195,7 @@ int main(void)
 		TEST(a_setting_is_found_after_a_restart_too),
 		TEST(a_slew_a_suspend_and_a_leap_second_are_no_setting),
 		TEST(a_steered_vote_counts_a_suspend),
+		TEST(the_count_keeps_its_distance_unless_it_goes_back),
 		TEST(a_booted_vote_outlasts_a_step_until_it_is_settled),
 		TEST(a_set_vote_lasts_ten_minutes_or_until_an_order),
 	};
