@@ -7,11 +7,6 @@
 
 #include "common/check.h"
 
-/* A step of cluster time makes the earlier votes of wall clocks out of date.
- * timesyncd needs at most this long to notice the step and withdraw its vote.
- */
-#define SEEN_NS (5 * NS_PER_SEC)
-
 /* --- a voter --- */
 
 static bool is_within(int64_t a_ns, int64_t b_ns, int64_t room_ns)
@@ -116,10 +111,12 @@ static bool reads_utc(const struct count *c, const struct wallvote *vote)
 
 /* Returns true if the voter's clock agrees with the date that the administrator
  * gave the cluster. If the voter's clock was itself set by hand after that, a
- * larger difference still counts as agreement. */
+ * larger difference still counts as agreement. A steered clock only repeats
+ * that date, and may boot with another one. */
 static bool shows_word(const struct count *c, const struct wallvote *vote)
 {
-	return shows(c, vote,
+	return vote->worth != EVIDENCE_STEERED &&
+	       shows(c, vote,
 		     vote->set_ts_ns > c->word_ts_ns ? EVIDENCE_SAME_NS
 						     : FILETIME_STEP_NS);
 }
@@ -177,14 +174,21 @@ static struct evidence_verdict weigh(const struct count *c, admits_vote *admits,
 	return evidence_weigh(&evidence);
 }
 
+bool wallvote_is_word_new(const struct shiftline *line, int64_t ts_ns)
+{
+	const int64_t seen_ns = 5 * NS_PER_SEC;
+
+	return shiftline_word(line) != SHIFTLINE_WORD_NONE &&
+	       ts_ns < line->origin_ts_ns + seen_ns;
+}
+
 struct wallvote_verdict wallvote_weigh(const struct wallvote_round *round,
 				       const struct filetime *time)
 {
 	const struct shiftline *line = &time->line;
 	const enum shiftline_word word = shiftline_word(line);
 	const bool is_recent = word == SHIFTLINE_WORD_HELD ||
-			       (word == SHIFTLINE_WORD_SET &&
-				round->ts_ns < line->origin_ts_ns + SEEN_NS);
+			       wallvote_is_word_new(line, round->ts_ns);
 	const struct count c = {
 		.round = round,
 		.shift_ns = line->serial ? shiftline_at(line, round->ts_ns)

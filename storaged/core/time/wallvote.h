@@ -4,8 +4,8 @@
  *
  * A date that the administrator has set is called the "word". It is recorded
  * together with the offset of cluster time (common/shiftline.h). The word
- * outranks the hosts' clocks until a majority of them shows that date. From
- * then on these clocks keep the date.
+ * outranks the hosts' clocks until a majority of them shows that date without
+ * being steered to it. From then on these clocks keep the date.
  */
 #ifndef RAFTFS_STORAGED_CORE_TIME_WALLVOTE_H
 #define RAFTFS_STORAGED_CORE_TIME_WALLVOTE_H
@@ -86,6 +86,10 @@ struct wallvote_verdict {
 	 * it must not be used to correct cluster time. */
 	bool is_held;
 };
+
+/* Returns true if the administrator has set the date so shortly before the log
+ * time ts_ns that a voter may not know it yet. */
+bool wallvote_is_word_new(const struct shiftline *line, int64_t ts_ns);
 
 /* Weighs a round of votes on the date. `time` is the state of cluster time at
  * any log entry since the round began. */

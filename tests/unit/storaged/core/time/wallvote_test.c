@@ -185,12 +185,26 @@ static void the_word_stands_until_most_clocks_show_it(void **state)
 	assert_int_equal(ROUND(&l, set(60, before_ns), set(60, before_ns)),
 			 -900);
 	assert_int_equal(ROUND(&l, steered(-900), booted(0), booted(0)), -900);
+	ROUND(&l, steered(-900), steered(-900), steered(-900));
+	assert_int_equal(ROUND(&l, steered(-900), booted(0), booted(0)), -900);
 	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_HELD);
-	ROUND(&l, steered(-900), steered(-900), booted(0));
+	ROUND(&l, booted(-900), booted(-900), booted(0));
 	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_SET);
 	assert_int_equal(l.time.line.steps, 1);
 	/* The clocks have counted a power cut. */
 	assert_int_equal(ROUND(&l, booted(5000), booted(5000)), 5000);
+}
+
+static void a_word_is_new_until_all_voters_have_seen_it(void **state)
+{
+	struct leader l = new_leader(3);
+
+	(void)state;
+	assert_false(wallvote_is_word_new(&l.time.line, l.ts_ns));
+	give_word(&l, 0);
+	assert_true(wallvote_is_word_new(&l.time.line, l.ts_ns - 2 * S));
+	assert_true(wallvote_is_word_new(&l.time.line, l.ts_ns));
+	assert_false(wallvote_is_word_new(&l.time.line, l.ts_ns + 5 * S));
 }
 
 static void the_end_of_the_word_loses_no_setting(void **state)
@@ -201,9 +215,9 @@ static void the_end_of_the_word_loses_no_setting(void **state)
 	give_word(&l, 900 * S);
 	const struct wallvote first = set(7, l.ts_ns);
 
-	ROUND(&l, first, steered(900), steered(900));
+	ROUND(&l, first, booted(900), booted(900));
 	assert_int_equal(shiftline_word(&l.time.line), SHIFTLINE_WORD_SET);
-	assert_int_equal(ROUND(&l, first, set(7, l.ts_ns), steered(900)), 7);
+	assert_int_equal(ROUND(&l, first, set(7, l.ts_ns), booted(900)), 7);
 }
 
 static void clocks_that_were_set_to_the_word_show_it_roughly(void **state)
@@ -456,6 +470,7 @@ int main(void)
 		cmocka_unit_test(a_raised_clock_confirms_no_date),
 		cmocka_unit_test(
 			clocks_that_were_set_to_the_word_show_it_roughly),
+		cmocka_unit_test(a_word_is_new_until_all_voters_have_seen_it),
 		cmocka_unit_test(the_end_of_the_word_loses_no_setting),
 		cmocka_unit_test(a_mark_stays_in_its_band),
 		cmocka_unit_test(
