@@ -424,7 +424,7 @@ static void report_guess(struct findings *found,
 		strftime(date, sizeof(date), "%F %R UTC", &tm);
 	SAY(fault->fault,
 	    "the date, %s, is a guess: there is no UTC, and no majority of "
-	    "the nodes' clocks shows it",
+	    "the nodes confirms it",
 	    date);
 	SAY(fault->next,
 	    "on a node whose clock is right: raftfs clock set now; or on any: "

@@ -230,7 +230,8 @@ static bool takes_shown(const struct aim *aim, const struct timesync *timeline,
 	if (aim->has_learnt && llabs(shown_rate_ppb(timeline, shown) -
 				     aim->learnt_ppb) > FALLBACK_WRONG_PPB)
 		return false;
-	return timeline->peer_count > 0 && !prefers_held(aim, raw_ns);
+	return (timeline->peer_count > 0 || aim->has_word) &&
+	       !prefers_held(aim, raw_ns);
 }
 
 void aim_update(struct aim *aim, const struct layers *layers,

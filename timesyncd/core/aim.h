@@ -42,6 +42,9 @@ struct aim {
 	bool proven;
 	/* True if the date has no evidence. standing_update() sets it. */
 	bool is_guess;
+	/* True if the log holds a date that the administrator has set.
+	 * standing_update() sets it. */
+	bool has_word;
 	/* With AIM_CLUSTER: true if the time comes from another raftfs cluster,
 	 * which is our NTP server but has no UTC (layers.h). */
 	bool foreign;

@@ -320,7 +320,8 @@ static void note_own_jump(struct standing *s,
 		const bool jumped = has_jumped(&s->own, own);
 
 		if (facts->steps != s->own_steps &&
-		    (jumped || facts->word != s->own_word))
+		    (jumped || facts->word != s->own_word ||
+		     facts->word == SHIFTLINE_WORD_HELD))
 			s->confirmed = facts->word != SHIFTLINE_WORD_NONE;
 		else if (jumped && own->offset_ns < s->own.offset_ns)
 			s->confirmed = false;
@@ -458,6 +459,7 @@ void standing_update(struct standing *s, struct aim *aim, struct hostdate *date,
 		note_own_jump(s, facts);
 	follow_aim(s, aim, date, t, facts);
 	aim->is_guess = s->grade == STANDING_GUESS;
+	aim->has_word = !facts->meshed && facts->word != SHIFTLINE_WORD_NONE;
 	if (has_own && s->confirmed && !t->config.follows)
 		hostdate_count_from(date, interval_middle_ns(own));
 }

@@ -95,7 +95,7 @@ struct standing {
 
 /* Grades the evidence for the cluster's date, and decides how long this host's
  * clock waits before it is corrected. Call it after each aim_update(). Sets
- * aim->is_guess, aim->wait, aim->orders and aim->breaks. Calls
+ * aim->is_guess, aim->has_word, aim->wait, aim->orders and aim->breaks. Calls
  * hostdate_settle() on `date` when the time has evidence. */
 void standing_update(struct standing *standing, struct aim *aim,
 		     struct hostdate *date, const struct timesync *timeline,

@@ -542,6 +542,19 @@ static void the_fallback_of_a_single_host_continues_utc(void **state)
 	EXPECT(llabs(ts_ns + shiftline_at(&line, ts_ns) - w.utc_ns) < MS);
 }
 
+static void a_single_node_follows_a_date_that_was_set(void **state)
+{
+	(void)state;
+	begin(1);
+	w.silent = true;
+	boot(7 * S, 20 * S);
+	run(60 * S);
+	EXPECT(w.aim.kind == AIM_NONE);
+	w.aim.has_word = true;
+	run(60 * S);
+	EXPECT(w.aim.kind == AIM_CLUSTER);
+}
+
 static void in_an_outage_only_a_jump_back_is_surely_wrong(void **state)
 {
 	(void)state;
@@ -608,6 +621,7 @@ int main(void)
 		cmocka_unit_test(
 			a_fallback_on_a_bad_oscillator_is_not_followed),
 		cmocka_unit_test(the_fallback_of_a_single_host_continues_utc),
+		cmocka_unit_test(a_single_node_follows_a_date_that_was_set),
 		cmocka_unit_test(in_an_outage_only_a_jump_back_is_surely_wrong),
 		cmocka_unit_test(fewer_servers_than_min_peers_step_no_clock),
 		cmocka_unit_test(
