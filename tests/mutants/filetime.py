@@ -11,6 +11,7 @@ MUTANTS = {
     'filetime-utc': (VOTE, 'return has_utc;', 'return has_utc && false;'),
     'filetime-had-utc': (VOTE, 'return !host->had_utc &&', 'return'),
     'filetime-held': (STEER, 'round->verdict.is_held ||', ''),
+    'filetime-steered-ends-hold': (VOTE, 'return vote->worth != EVIDENCE_STEERED && shows(', 'return shows('),
     'filetime-held-ends': (VOTE, 'weigh(&c, shows_word, NULL).rank < EVIDENCE_MAJORITY',
                            'weigh(&c, shows_word, NULL).rank < EVIDENCE_UTC'),
     'filetime-held-set': (VOTE, 'all.rank < EVIDENCE_WORD &&', ''),
