@@ -92,6 +92,9 @@ struct daemon {
 	/* True if there is no raftd, so that the nodes choose their time leader
 	 * themselves (core/carrier.h). */
 	bool meshed;
+	/* The epoch in which `raftfs clock set` ran here, until cluster time has
+	 * the new date; otherwise 0. */
+	uint64_t set_in_epoch;
 	struct carrier carrier;
 	/* the epoch number that is stored at epoch_path */
 	uint64_t epoch_saved;

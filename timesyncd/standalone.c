@@ -215,26 +215,6 @@ static int64_t shift_ns(const struct daemon *daemon)
 				      stamp.low_ns);
 }
 
-/* Without UTC such a host has no aim, and its timeline follows its clock. */
-static bool is_steered_alone(const struct daemon *daemon)
-{
-	return daemon->steer.on && daemon->config.node_count == 1 &&
-	       daemon->shown.aim.kind == AIM_NONE;
-}
-
-/* The daemon then notices the step, as it would one by date(1). */
-static void step_to_cluster_time(struct daemon *daemon)
-{
-	const struct interval time =
-		timesync_clock_at(shown_clock(&daemon->shown), clock_raw_ns());
-
-	if (interval_is_empty(time))
-		return;
-	steer_set(&daemon->steer, time.low_ns - clock_wall_ns() +
-					  (time.high_ns - time.low_ns) / 2);
-	step_poll_clocks(daemon);
-}
-
 const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
 				int64_t by_ns)
 {
@@ -245,7 +225,7 @@ const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
 		return "this host only follows the date; set it on a node";
 	if (asker != 0 && asker != geteuid())
 		return "only root may set the date";
-	if (is_steered_alone(daemon) &&
+	if (step_is_steered_alone(daemon) &&
 	    daemon->config.time_sync.step_limit == 0)
 		return "time_sync.step_limit is 0, so the daemon may not step "
 		       "this host's clock; set it by date -s";
@@ -257,8 +237,7 @@ const char *standalone_set_date(struct daemon *daemon, uint64_t epoch,
 		return refusal;
 	log_notice("user %u sets the date, by %+.3f s", (unsigned)asker,
 		   (double)by_ns / 1e9);
+	daemon->set_in_epoch = daemon->carrier.epoch;
 	step_poll_mesh(daemon);
-	if (is_steered_alone(daemon))
-		step_to_cluster_time(daemon);
 	return NULL;
 }

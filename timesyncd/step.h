@@ -44,6 +44,10 @@ void step_steer(struct daemon *daemon);
  * It is borrowed until the next step. */
 const struct meshdate_ballot *step_ballot(struct daemon *daemon);
 
+/* Returns true on a single steered host without UTC. It has no time to follow,
+ * so `raftfs clock set` steps its clock directly. */
+bool step_is_steered_alone(const struct daemon *daemon);
+
 /* Each of these checks for one kind of change, and passes a change to the core
  * as an event. step_poll_clocks() checks the host's clocks for a suspend.
  * step_poll_consensus() reads the state that raftd publishes in shared memory.
