@@ -31,6 +31,9 @@ struct verdict_fault {
 	 * raftd". It may be "". */
 	char part[VERDICT_PART_MAX];
 	bool muted;
+	/* True if another fault of the verdict causes this one. Such a fault
+	 * has an empty `next`. */
+	bool is_consequence;
 	char fault[VERDICT_TEXT_MAX];
 	/* The affected files, quoted as words for a shell; or "". */
 	char files[2 * VERDICT_TEXT_MAX];
