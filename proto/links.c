@@ -16,6 +16,7 @@
 #include "proto/address.h"
 #include "proto/tls.h"
 
+#define REFUSAL_WARN_NS (10 * NS_PER_SEC)
 #define REDIAL_MIN_SEC	0.05
 #define REDIAL_MAX_SEC	1.0
 #define HELLO_BYTES_MAX 4096
@@ -87,18 +88,30 @@ static const struct config_node *second_place(const struct link *link)
 				  : fallback_of(link->links, &link->node);
 }
 
+/* Nodes learn of a change of the members at different times, and refuse each
+ * other meanwhile. So only a refusal that lasts is a warning. */
 void link_note_refusal(struct link *link, const char *code, const char *why)
 {
 	const char *kind = link->links->kind->name;
+	const bool is_new = strcmp(link->refused, why) != 0;
+
+	if (link->refused[0] == '\0') {
+		link->refused_raw_ns = clock_raw_ns();
+		link->is_refusal_warned = false;
+	}
+	const bool lasts =
+		clock_raw_ns() - link->refused_raw_ns >= REFUSAL_WARN_NS;
 
 	link->refused_code = code;
-	if (strcmp(link->refused, why) == 0)
-		return;
-	snprintf(link->refused, sizeof(link->refused), "%s", why);
-	if (why[0] != '\0')
+	if (is_new)
+		snprintf(link->refused, sizeof(link->refused), "%s", why);
+	if (why[0] != '\0' && lasts && (is_new || !link->is_refusal_warned)) {
+		link->is_refusal_warned = true;
 		log_warn("%s %s: %s", kind, link->node.name, why);
-	else
-		log_notice("%s %s: accepted now", kind, link->node.name);
+	} else if (is_new) {
+		log_notice("%s %s: %s", kind, link->node.name,
+			   why[0] != '\0' ? why : "accepted now");
+	}
 }
 
 /* ---- one process for each peer ---- */

@@ -62,6 +62,9 @@ struct link {
 	char refused[LINK_REFUSED_MAX]; /* why the hello failed, or "" */
 	/* The static REFUSALS_CODE_* for `refused`. */
 	const char *refused_code;
+	/* When the refusals began, and whether the log has warned of them. */
+	int64_t refused_raw_ns;
+	bool is_refusal_warned;
 	enum rfs_err failed;  /* how the last attempt to dial ended */
 	int64_t ready_raw_ns; /* when `ready` last changed */
 	bool on_fallback;     /* `out` goes to the fallback address */

@@ -57,16 +57,14 @@ static void log_members(const struct changes *changes,
 static void log_standing(struct changes *changes, const struct raft_view *view)
 {
 	const char *why = changes_why(changes, view);
-	/* Otherwise the node waits, as at each join or founding. */
-	const bool is_out = view->standing == RAFT_REMOVED ||
-			    changes->removed_index > changes->roster.index ||
-			    changes_has_lost_log(changes, view);
+	/* An administrator has asked for every other change of standing. */
+	const bool is_fault = changes_has_lost_log(changes, view);
 
 	if (changes->standing == view->standing)
 		return;
 	changes->standing = view->standing;
 	if (why[0] != '\0')
-		log_line(is_out ? LOG_LEVEL_WARN : LOG_LEVEL_NOTICE, "%s", why);
+		log_line(is_fault ? LOG_LEVEL_WARN : LOG_LEVEL_NOTICE, "%s", why);
 	else
 		log_notice("this node is %s%s now",
 			   view->standing == RAFT_LEAVING ? "" : "a ",
@@ -351,7 +349,7 @@ void changes_removed(struct changes *changes, uint32_t peer, uint64_t index)
 	    index <= changes->removed_index)
 		return;
 	changes->removed_index = index;
-	log_warn("%s says: this node was removed from the cluster (membership "
-		 "entry %" PRIu64 ")",
-		 roster_name(&changes->roster, peer), index);
+	log_notice("%s says: this node was removed from the cluster "
+		   "(membership entry %" PRIu64 ")",
+		   roster_name(&changes->roster, peer), index);
 }

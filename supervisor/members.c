@@ -20,7 +20,7 @@ static void warn_if_removed(struct supervisor *supervisor)
 		 "this node was removed from the cluster; its data is kept in "
 		 "%.64s",
 		 supervisor->config.data_dir);
-	log_warn("%s", warning);
+	log_notice("%s", warning);
 }
 
 static struct endpoint_choices choices_of(const struct supervisor *supervisor,

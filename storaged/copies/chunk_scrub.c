@@ -150,7 +150,12 @@ static bool note_finding(struct chunk_scrub *scrub, struct kv *kv,
 
 	if (item->err != RFS_ERR_NOMEM && !is_out &&
 	    !bad_chunks_has(deps->bad_chunks, item->chunk)) {
-		log_warn("scrub: chunk %016" PRIx64 " is %s", item->chunk,
+		const bool is_expected =
+			item->err == RFS_ERR_NOENT &&
+			backfill_is_unproven(deps->backfill, item->chunk);
+
+		log_line(is_expected ? LOG_LEVEL_INFO : LOG_LEVEL_WARN,
+			 "scrub: chunk %016" PRIx64 " is %s", item->chunk,
 			 item->err == RFS_ERR_NOENT ? "absent" : "damaged");
 		deps->counters->chunks_bad += item->err != RFS_ERR_NOENT;
 	}

@@ -1018,6 +1018,18 @@ bool backfill_lacks(const struct backfill *b, struct kv *kv, uint64_t chunk)
 	return true;
 }
 
+bool backfill_is_unproven(const struct backfill *b, uint64_t chunk)
+{
+	struct id_spans ids = b->todo;
+
+	id_spans_join(&ids, &b->ahead);
+	add_wanted(b, &ids);
+	for (size_t i = 0; i < b->count; i++)
+		if (named_chunk(b, i) == chunk)
+			return true;
+	return id_spans_has(&ids, chunk);
+}
+
 static void on_checked(void *ctx)
 {
 	backfill_wake(ctx);

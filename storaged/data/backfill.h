@@ -127,4 +127,8 @@ bool backfill_has_work(const struct backfill *backfill);
 bool backfill_lacks(const struct backfill *backfill, struct kv *kv,
 		    uint64_t chunk);
 
+/* Returns true if this chunk's id is unproven: the node has yet to look for the
+ * chunk or to fetch it, so its absence is no damage. */
+bool backfill_is_unproven(const struct backfill *backfill, uint64_t chunk);
+
 #endif
