@@ -81,6 +81,7 @@ static void fill_peer(const struct loop *loop,
 	peer->unfit = (char *)raft_unfit_text(view->condition);
 	peer->refused = (char *)refused;
 	peer->refused_code = (char *)peers_refused_code(loop->peers, view->id);
+	peer->disk_notice = peers_disk_notice(loop->peers, view->id);
 	peer->release = (char *)peers_release(loop->peers, view->id);
 	peer->learner = !view->voter;
 	peer->reads = view->reads;

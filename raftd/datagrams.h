@@ -1,5 +1,5 @@
 /* The UDP socket on raft_port. It carries the supervisors' notices that a raftd
- * has died, and the probes that measure links. */
+ * has died or a disk has failed, and the probes that measure links. */
 #ifndef RAFTFS_RAFTD_DATAGRAMS_H
 #define RAFTFS_RAFTD_DATAGRAMS_H
 
@@ -7,8 +7,9 @@
 #include <stdint.h>
 
 #include "common/config/config.h"
+#include "proto/disk_notice.h"
 
-#define DATAGRAMS_FRONT_BYTES 256
+#define DATAGRAMS_FRONT_BYTES DISK_NOTICE_BYTES_MAX
 
 struct datagrams;
 

@@ -144,6 +144,11 @@ void peers_get_status(const struct peers *peers, uint32_t node,
 /* Returns the REFUSALS_CODE_* of the refused hello. */
 const char *peers_refused_code(const struct peers *peers, uint32_t node);
 
+/* Returns the node's recent disk notice (proto/disk_notice.h), or NULL. It is
+ * valid until the next event. */
+DistributedFs__SupervisorStatus *peers_disk_notice(const struct peers *peers,
+						   uint32_t node);
+
 /* peers_release() returns the version that the node last reported. It returns
  * "" if that is not known. The text is valid until the next event. */
 #define PEERS_RELEASE_MAX 24

@@ -241,6 +241,10 @@ static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
 	exits_describe(&info, child->signalled_for, text);
 	if (child->life.state != SUPERVISE_STOPPING)
 		note_end(child, text, has_failed);
+	/* A mapped file of a failed disk gives SIGBUS. */
+	if (has_failed &&
+	    (info.si_code == CLD_EXITED || info.si_status == SIGBUS))
+		disks_test(&child->supervisor->disks);
 	forget_process(child);
 	children_step(child, SUPERVISE_EV_EXIT);
 	if (child->life.state == SUPERVISE_DOWN)

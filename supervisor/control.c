@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "supervisor/crashes.h"
 
 /* A reply points to these until the next one. */
 static DistributedFs__SupervisorStatus status_reply;
@@ -55,6 +56,16 @@ static size_t fill_warnings(struct supervisor *supervisor)
 	return count;
 }
 
+void supervisor_describe(struct supervisor *supervisor,
+			 DistributedFs__SupervisorStatus *status)
+{
+	distributed_fs__supervisor_status__init(status);
+	status->node = supervisor->config.self;
+	status->pid = getpid();
+	status->is_standalone = !crashes_has_unit();
+	disks_fill(&supervisor->disks, status);
+}
+
 enum rfs_err supervisor_answer(void *ctx,
 			       const DistributedFs__ControlRequest *request,
 			       DistributedFs__ControlReply *reply)
@@ -64,8 +75,7 @@ enum rfs_err supervisor_answer(void *ctx,
 
 	if (request->kind != DISTRIBUTED_FS__CONTROL_KIND__CONTROL_STATUS)
 		return RFS_ERR_NOTSUP;
-	distributed_fs__supervisor_status__init(&status_reply);
-	status_reply.n_children = 0;
+	supervisor_describe(supervisor, &status_reply);
 	for (int i = 0; i < ORDER_CHILDREN; i++) {
 		DistributedFs__ChildStatus *child = &child_replies[i];
 
@@ -77,8 +87,6 @@ enum rfs_err supervisor_answer(void *ctx,
 					   supervisor->running.ran_ns);
 		child_pointers[status_reply.n_children++] = child;
 	}
-	status_reply.node = supervisor->config.self;
-	status_reply.pid = getpid();
 	status_reply.children = child_pointers;
 	status_reply.n_warnings = fill_warnings(supervisor);
 	status_reply.warnings = warning_pointers;

@@ -21,6 +21,13 @@ static bool find_path(const char *suffix, char path[PATH_MAX])
 	       snprintf(path, PATH_MAX, "%s%s", base, suffix) < PATH_MAX;
 }
 
+bool crashes_has_unit(void)
+{
+	char path[PATH_MAX];
+
+	return find_path("", path);
+}
+
 /* Reads and removes a file. Returns the number of bytes; 0 without a file. */
 static size_t take_file(const char *suffix, void *data, size_t max_bytes)
 {

@@ -19,4 +19,7 @@ void crashes_recall(struct child *child);
  * supervisors. */
 void crashes_forget(void);
 
+/* Returns true if raftfs.service runs this supervisor, and so notes its end. */
+bool crashes_has_unit(void);
+
 #endif

@@ -1,4 +1,4 @@
-/* Death notices by UDP. */
+/* Death notices and disk notices by UDP. */
 #include "supervisor/deaths.h"
 
 #include <errno.h>
@@ -11,9 +11,10 @@
 #include "common/config/names.h"
 #include "proto/address.h"
 #include "proto/death.h"
+#include "proto/disk_notice.h"
 
 static void tell(const struct config_node *peer, const char *address,
-		 const uint8_t image[DEATH_BYTES])
+		 const uint8_t *image, size_t image_bytes)
 {
 	struct sockaddr_storage where;
 	socklen_t bytes;
@@ -23,11 +24,28 @@ static void tell(const struct config_node *peer, const char *address,
 		return;
 	fd = socket(where.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
 		    0);
-	if (fd < 0 || sendto(fd, image, DEATH_BYTES, MSG_NOSIGNAL,
-			     (struct sockaddr *)&where, bytes) != DEATH_BYTES)
-		log_info("death notice to %s: %s", peer->name, strerror(errno));
+	if (fd < 0 || sendto(fd, image, image_bytes, MSG_NOSIGNAL,
+			     (struct sockaddr *)&where, bytes) < 0)
+		log_info("notice to %s: %s", peer->name, strerror(errno));
 	if (fd >= 0)
 		close(fd);
+}
+
+static void tell_all(const struct config *config, const uint8_t *image,
+		     size_t bytes)
+{
+	const struct config_node *self = config_self(config);
+
+	for (uint32_t i = 0; i < config->node_count; i++) {
+		const struct config_node *peer = &config->nodes[i];
+		const char *address;
+
+		for (uint32_t k = 0;
+		     peer != self &&
+		     (address = names_address(peer->address, k));
+		     k++)
+			tell(peer, address, image, bytes);
+	}
 }
 
 void deaths_tell(const struct config *config, const struct node_key *key,
@@ -44,14 +62,17 @@ void deaths_tell(const struct config *config, const struct node_key *key,
 
 	memcpy(death.digest, config->digest, DEATH_DIGEST_BYTES);
 	death_encode(&death, key, image);
-	for (uint32_t i = 0; i < config->node_count; i++) {
-		const struct config_node *peer = &config->nodes[i];
-		const char *address;
+	tell_all(config, image, DEATH_BYTES);
+}
 
-		for (uint32_t k = 0;
-		     peer != self &&
-		     (address = names_address(peer->address, k));
-		     k++)
-			tell(peer, address, image);
-	}
+void deaths_tell_of_disk(const struct config *config,
+			 const struct node_key *key,
+			 const DistributedFs__SupervisorStatus *status)
+{
+	uint8_t image[DISK_NOTICE_BYTES_MAX];
+	const size_t bytes =
+		disk_notice_encode(config, key, clock_wall_ns(), status, image);
+
+	if (bytes > 0)
+		tell_all(config, image, bytes);
 }

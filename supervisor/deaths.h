@@ -1,5 +1,5 @@
 /* Tells the other nodes that this node's raftd has died, so that they need not
- * wait for a timeout. */
+ * wait for a timeout; and that its disk has failed. */
 #ifndef RAFTFS_SUPERVISOR_DEATHS_H
 #define RAFTFS_SUPERVISOR_DEATHS_H
 
@@ -7,6 +7,7 @@
 
 #include "common/config/config.h"
 #include "common/os/keys.h"
+#include "proto/control.pb-c.h"
 
 /* Sends one signed datagram (proto/death.h) to each peer's raft_port. Call it
  * after waitpid() has returned raftd's pid, and after pages_revoke_lease().
@@ -15,5 +16,10 @@
  * and not repeated. Never blocks. */
 void deaths_tell(const struct config *config, const struct node_key *key,
 		 uint64_t incarnation, uint64_t term_led);
+
+/* Sends one disk notice (proto/disk_notice.h) to each peer. Never blocks. */
+void deaths_tell_of_disk(const struct config *config,
+			 const struct node_key *key,
+			 const DistributedFs__SupervisorStatus *status);
 
 #endif

@@ -25,6 +25,7 @@
 #include "proto/sockets.h"
 #include "supervisor/children.h"
 #include "supervisor/crashes.h"
+#include "supervisor/deaths.h"
 #include "supervisor/handouts.h"
 #include "supervisor/hangup.h"
 #include "supervisor/members.h"
@@ -44,6 +45,22 @@ static void on_pulse(struct ev_loop *loop, ev_timer *timer, int events)
 	streams_reap();
 }
 
+static void tell_of_disk(struct supervisor *supervisor)
+{
+	DistributedFs__SupervisorStatus status;
+
+	supervisor_describe(supervisor, &status);
+	if (status.disk_failure != NULL)
+		deaths_tell_of_disk(&supervisor->config, &supervisor->key,
+				    &status);
+}
+
+static void on_disk_changed(void *ctx)
+{
+	handouts_status(ctx);
+	tell_of_disk(ctx);
+}
+
 static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct supervisor *supervisor = timer->data;
@@ -51,6 +68,8 @@ static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	exits_watch_memory();
+	disks_look(&supervisor->disks);
+	tell_of_disk(supervisor);
 	handouts_vmclock(supervisor);
 	members_check_endpoint(supervisor);
 	names_ask_missing(&supervisor->config);
@@ -233,6 +252,8 @@ static void watch(struct supervisor *supervisor)
 	watch_signal(supervisor, &supervisor->terminated, on_stop, SIGTERM);
 	watch_signal(supervisor, &supervisor->interrupted, on_stop, SIGINT);
 	reload_watch(supervisor);
+	disks_init(&supervisor->disks, supervisor->loop, &supervisor->config,
+		   on_disk_changed, supervisor);
 	if (getpid() == 1)
 		watch_signal(supervisor, &supervisor->child_died, on_child_died,
 			     SIGCHLD);

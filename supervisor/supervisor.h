@@ -15,6 +15,7 @@
 #include "supervisor/core/order.h"
 #include "supervisor/core/running.h"
 #include "supervisor/core/supervise.h"
+#include "supervisor/disks.h"
 #include "supervisor/endpoint.h"
 #include "supervisor/exits.h"
 #include "supervisor/notify.h"
@@ -88,6 +89,7 @@ struct supervisor {
 	struct page_slot shift;
 	uint64_t link_generation;
 	struct cgroups cgroups;
+	struct disks disks;
 	struct control_server *control;
 	int notify_fd;
 	char notify_path[CONFIG_PATH_MAX + 16];
@@ -145,6 +147,10 @@ int supervisor_run(const struct config *config, const struct node_key *key,
 /* Whether the configuration in force asks for this child. */
 bool supervisor_wants(const struct supervisor *supervisor,
 		      enum order_child which);
+
+/* Sets the fields of a status that also go into a disk notice. */
+void supervisor_describe(struct supervisor *supervisor,
+			 DistributedFs__SupervisorStatus *status);
 
 /* Answers a request of the raftfs command on the supervisor's control socket.
  */
