@@ -26,6 +26,10 @@ bool checks_own_clone(struct findings *found);
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 checks_of_node checks_disk_room;
+/* Run it before all other checks: they ask findings_has_failed_disk(). */
+void checks_failed_disks(struct findings *found);
+/* Returns true if the node's disk has no room even for its log. */
+bool checks_cannot_log(const struct findings *found, const char *name);
 /* Returns true if the cluster has no witness, and no majority of its nodes has
  * a working chunk_dir. */
 bool checks_too_few_chunk_disks(const struct findings *found);
@@ -57,6 +61,7 @@ void checks_schedules(struct findings *found);
 
 /* checks_time.c: the cluster's clock, which also gives files their times, and
  * the clocks of the hosts. */
+#define CHECKS_PART_REFERENCE "reference" /* of a fault that is about one */
 checks_of_node checks_drift, checks_clock_quality, checks_file_time;
 checks_of_node checks_host_clock, checks_clock_devices;
 

@@ -62,7 +62,7 @@ bool checks_own_clone(struct findings *found)
 		found->verdict->exit = CLI_FAILED;
 		fault = findings_add(found, FAULT_NODE_CLONED, raft->node);
 		SAY(fault->fault, "%s says: %s", peer->name, peer->refused);
-		SAY(fault->next, "on this host: " NEXT, found->raftfs,
+		SAY(fault->next, "on the clone: " NEXT, found->raftfs,
 		    found->raftfs);
 		return true;
 	}

@@ -22,15 +22,37 @@ static void advise(const struct findings *found, struct verdict_fault *fault,
 }
 
 static void advise_log(const struct findings *found,
+		       const struct collect_node *node,
 		       struct verdict_fault *fault)
 {
 	if (strncmp(found->target, "-d ", 3) == 0)
 		SAY(fault->next, "tail %s/%s/log", found->target + 3,
 		    fault->node);
-	else
-		SAY(fault->next,
-		    "read the log of %s; with systemd: journalctl -u raftfs",
+	else if (collect_supervisor(node)->is_standalone)
+		SAY(fault->next, "on %s, read the log of raftfs-supervisor",
 		    fault->node);
+	else
+		SAY(fault->next, "on %s: journalctl -p warning -u raftfs",
+		    fault->node);
+}
+
+/* A reload starts the daemons that are held, and forgets their failures. */
+static void advise_reload(const struct findings *found,
+			  const struct collect_node *node,
+			  struct verdict_fault *fault)
+{
+	const DistributedFs__SupervisorStatus *status =
+		collect_supervisor(node);
+
+	SAY_MORE(fault->next, "; fix the cause, then: ");
+	if (strncmp(found->target, "-d ", 3) == 0)
+		SAY_MORE(fault->next, "raftfs cluster restart %s --dir %s",
+			 fault->node, found->target + 3);
+	else if (status->is_standalone)
+		SAY_MORE(fault->next, "raftfs-supervisor --reload %d",
+			 status->pid);
+	else
+		SAY_MORE(fault->next, "systemctl reload raftfs");
 }
 
 void checks_supervisor(struct findings *found, const struct collect_node *node)
@@ -95,7 +117,7 @@ static struct verdict_fault *add(struct findings *found, enum fault_code code,
 		findings_add(found, code, collect_name(node));
 
 	SAY(fault->part, "%s", child->name);
-	advise_log(found, fault);
+	advise_log(found, node, fault);
 	return fault;
 }
 
@@ -109,6 +131,19 @@ static const char *last_exit(const DistributedFs__ChildStatus *child,
 	return text;
 }
 
+static const char *effect_of(const DistributedFs__ChildStatus *child,
+			     enum fault_code code)
+{
+	if (is_named(child, "timesyncd"))
+		return "this node reads by quorum, not by lease";
+	if (is_named(child, "objectd"))
+		return "this node cannot use the object store";
+	if (is_named(child, "monitor"))
+		return "this node records no faults and serves no HTTP; files "
+		       "are not affected";
+	return faults_kind(code)->effect;
+}
+
 static void add_unstable(struct findings *found,
 			 const struct collect_node *node,
 			 const DistributedFs__ChildStatus *child)
@@ -118,19 +153,13 @@ static void add_unstable(struct findings *found,
 	char text[VERDICT_TEXT_MAX];
 
 	SAY(fault->fault, "%s: %s keeps dying, %u times lately; last: %s",
-	    fault->node, child->name, child->unstable_failures,
+	    fault->node, child->name,
+	    child->unstable_failures > 0 ? child->unstable_failures
+					 : child->restarts + 1,
 	    last_exit(child, text));
-	if (strncmp(found->target, "-d ", 3) == 0)
-		SAY(fault->next,
-		    "grep -E ' (warn|error): ' %s/%s/log; fix the cause, then "
-		    "wait, or: kill -HUP %d",
-		    found->target + 3, fault->node,
-		    collect_supervisor(node)->pid);
-	else
-		SAY(fault->next,
-		    "on %s, with systemd: journalctl -p warning -u raftfs; fix "
-		    "the cause, then wait, or: systemctl reload raftfs",
-		    fault->node);
+	if (is_in(child, "held"))
+		fault->effect = effect_of(child, FAULT_DAEMON_HELD);
+	advise_reload(found, node, fault);
 }
 
 static void add_not_ready(struct findings *found, enum fault_code code,
@@ -146,20 +175,9 @@ static void add_not_ready(struct findings *found, enum fault_code code,
 	    says_why ? child->status : "", child->restarts,
 	    child->last_exit[0] != '\0' ? ", last: " : "",
 	    last_exit(child, text));
-	if (is_named(child, "timesyncd"))
-		fault->effect = "this node reads by quorum, not by lease";
-	if (is_named(child, "objectd"))
-		fault->effect = "this node cannot use the object store";
-	if (is_named(child, "monitor"))
-		fault->effect = "this node records no faults and serves no "
-				"HTTP; files are not affected";
+	fault->effect = effect_of(child, code);
 	if (is_in(child, "held"))
-		SAY(fault->next,
-		    "%s%s%sread the node's log, fix the cause, then: kill -HUP "
-		    "%d",
-		    node->reported ? "on " : "",
-		    node->reported ? fault->node : "",
-		    node->reported ? ": " : "", collect_supervisor(node)->pid);
+		advise_reload(found, node, fault);
 }
 
 static bool is_silent(const struct collect_node *node,
@@ -183,7 +201,8 @@ void checks_daemons(struct findings *found, const struct collect_node *node)
 	for (size_t i = 0; (child = child_at(node, i)) != NULL; i++) {
 		if (is_service(node, child))
 			continue;
-		if (child->unstable_failures > 0 && !is_in(child, "held"))
+		/* One fault lasts from the first deaths to the repair. */
+		if (child->unstable_failures > 0 || is_in(child, "held"))
 			add_unstable(found, node, child);
 		if (is_in(child, "held")) {
 			add_not_ready(found, FAULT_DAEMON_HELD, node, child);

@@ -1,4 +1,4 @@
-/* Finds disks that are full, slow or damaged, and data that a node lacks. */
+/* Finds failed, full, slow and damaged disks, and data that a node lacks. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,13 +15,55 @@
 #define FULL_EFFECT(found, text)                                               \
 	(majority_can_log(found) ? text "; removing works" : text)
 
+static void add_failed_disk(struct findings *found, const char *name,
+			    const DistributedFs__SupervisorStatus *supervisor,
+			    const DistributedFs__DiskFailure *failure)
+{
+	const bool has_device = failure->device[0] != '\0';
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_DISK_FAILED, name);
+
+	SAY(fault->fault, "%s: the disk of %s%s%s%s has failed: %s", name,
+	    failure->dir, has_device ? " (" : "", failure->device,
+	    has_device ? ")" : "", failure->reason);
+	recovery_advise_disk(found, fault, supervisor, failure->dir);
+}
+
+static void check_failed_disk(struct findings *found,
+			      const struct collect_node *node)
+{
+	const char *name = collect_name(node);
+	const DistributedFs__SupervisorStatus *supervisor =
+		collect_supervisor_of(found->nodes, name);
+
+	if (!findings_is_member(found, name))
+		return;
+	if (supervisor != NULL && supervisor->disk_failure != NULL &&
+	    !supervisor->disk_failure->is_full)
+		add_failed_disk(found, name, supervisor,
+				supervisor->disk_failure);
+	else if (node->disk.error != 0)
+		add_failed_disk(found, name, NULL,
+				&(DistributedFs__DiskFailure){
+					.dir = (char *)node->disk.dir,
+					.device = (char *)node->device,
+					.reason = strerror(node->disk.error),
+				});
+}
+
+void checks_failed_disks(struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++)
+		check_failed_disk(found, &found->nodes->node[i]);
+}
+
 void checks_advise_lost_log(const struct findings *found,
 			    struct verdict_fault *fault, const char *name)
 {
 	SAY(fault->next, "mount the data_dir of %s and restart it", name);
 	if (collect_is_alone(found->nodes) &&
 	    strcmp(collect_name(&found->nodes->node[0]), name) == 0)
-		recovery_advise_empty_host(fault, name);
+		recovery_advise_empty_host(found, fault);
 	else
 		recovery_advise_peer(found, fault, name);
 }
@@ -110,8 +152,12 @@ static void check_chunk_disk(struct findings *found, const char *name,
 		return;
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_CHUNK_DISK_OUT, name);
+	const DistributedFs__SupervisorStatus *supervisor =
+		collect_supervisor_of(found->nodes, name);
 
 	SAY(fault->fault, "%s: %s", name, storage->chunk_disk->fault);
+	if (supervisor != NULL && supervisor->chunk_device[0] != '\0')
+		SAY_MORE(fault->fault, " (%s)", supervisor->chunk_device);
 	SAY(fault->next, "on %s, %s", name, storage->chunk_disk->next);
 	if (checks_too_few_chunk_disks(found))
 		fault->effect = "writers of large data get ENOSPC, because too "
@@ -127,13 +173,26 @@ static bool evicts(const struct findings *found,
 }
 
 /* Removals and all other changes need the log. */
-static bool cannot_log(const struct collect_node *node)
+bool checks_cannot_log(const struct findings *found, const char *name)
 {
+	/* raftd's status begins with these words while it waits for room. */
+	static const char words[] = "disk full";
+	const struct collect_node *node = collect_named(found->nodes, name);
+	const DistributedFs__SupervisorStatus *supervisor =
+		collect_supervisor_of(found->nodes, name);
+
+	if (node == NULL)
+		return false;
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	const DistributedFs__ChildStatus *raftd = collect_child(node, "raftd");
 
 	return (raft != NULL && raft->disk_full) ||
-	       (storage != NULL && storage->lacks_blocks);
+	       (storage != NULL && storage->lacks_blocks) ||
+	       (raftd != NULL && strcmp(raftd->state, "starting") == 0 &&
+		strncmp(raftd->status, words, strlen(words)) == 0) ||
+	       (supervisor != NULL && supervisor->disk_failure != NULL &&
+		supervisor->disk_failure->is_full);
 }
 
 static bool majority_can_log(const struct findings *found)
@@ -144,7 +203,8 @@ static bool majority_can_log(const struct findings *found)
 		const struct collect_node *node = &found->nodes->node[i];
 		const DistributedFs__RaftStatus *raft = collect_raft(node);
 
-		stuck += raft != NULL && cannot_log(node) &&
+		stuck += raft != NULL &&
+			 checks_cannot_log(found, collect_name(node)) &&
 			 strcmp(raft->standing, "learner") != 0;
 	}
 	return found->alive > found->size / 2 + stuck;
@@ -225,7 +285,7 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 
 	check_chunk_disk(found, name, storage);
 	check_checkpoints(found, name, storage);
-	if (cannot_log(node)) {
+	if (checks_cannot_log(found, name)) {
 		add_full_log(found, name);
 	} else if (collect_disk_is_full(node) &&
 		   findings_is_witness(found, name)) {
@@ -307,7 +367,8 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 	char size[24], outlook[CAPACITY_OUTLOOK_BYTES];
 
 	if (storage == NULL || collect_disk_is_full(node) ||
-	    !findings_is_member(found, name))
+	    !findings_is_member(found, name) ||
+	    findings_has_failed_disk(found, name))
 		return;
 	const int space = (int)capacity_percent(storage->disk_space);
 	const int inodes = (int)capacity_percent(storage->disk_inodes);

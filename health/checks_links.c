@@ -166,9 +166,13 @@ static void add_unreachable(struct findings *found,
 		    collect_name(node), peer, ports);
 	if (code == FAULT_LINK_DOWN)
 		SAY(fault->next,
-		    "other nodes reach %s: look for a firewall between the two "
-		    "nodes",
-		    peer);
+		    "other nodes reach %s: look for a firewall between %s and "
+		    "%s",
+		    peer, collect_name(node), peer);
+	else if (code == FAULT_NODE_DOWN)
+		SAY(fault->next,
+		    "bring %s back into the network; then on %s: raftfs status",
+		    peer, peer);
 	else
 		SAY(fault->next, "on %s: raftfs status", peer);
 	if (code == FAULT_NODE_DOWN)
@@ -379,8 +383,8 @@ void checks_time_links(struct findings *found, const struct collect_node *node)
 		    collect_name(node), peer->name, peer->time_address,
 		    peer->time_port);
 		SAY(fault->next,
-		    "look for a firewall between the two nodes; see: %s clock "
-		    "sources",
-		    found->raftfs);
+		    "look for a firewall between the two nodes; on %s: %s "
+		    "clock sources",
+		    collect_name(node), found->raftfs);
 	}
 }

@@ -9,24 +9,12 @@
 #include "common/filetime.h"
 #include "common/units.h"
 
-/* A fault that was found before, and can take a source from the clocks. */
-static const struct verdict_fault *find_cause(const struct verdict *verdict)
+/* A notice causes no other fault, so the advice names this one. */
+static const struct verdict_fault *find_time_link(const struct verdict *verdict)
 {
-	for (size_t i = 0; i < verdict->fault_count; i++) {
-		switch (verdict->faults[i].code) {
-		case FAULT_NODE_DOWN:
-		case FAULT_NODE_SILENT:
-		case FAULT_DAEMON_DOWN:
-		case FAULT_DAEMON_HELD:
-		case FAULT_DAEMON_SILENT:
-		case FAULT_LOG_MISSING:
-		case FAULT_TIME_LINK_DOWN:
-		case FAULT_CLOCK_DRIFT:
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (verdict->faults[i].code == FAULT_TIME_LINK_DOWN)
 			return &verdict->faults[i];
-		default:
-			break;
-		}
-	}
 	return NULL;
 }
 
@@ -100,9 +88,9 @@ void checks_drift(struct findings *found, const struct collect_node *node)
 		    (peer->drift_ppb > 0) != own ? "faster" : "slower",
 		    own ? peer->name : collect_name(node));
 		SAY(fault->next,
-		    "check the clocksource and the temperature of %s; see: %s "
-		    "clock sources",
-		    name, found->raftfs);
+		    "check the clocksource and the temperature of %s; on %s: "
+		    "%s clock sources",
+		    name, collect_name(node), found->raftfs);
 	}
 }
 
@@ -181,6 +169,7 @@ static bool blames_references(struct findings *found,
 		SAY(cause, ": %s", clock->utc_why);
 	fault = findings_add(
 		found, lost ? FAULT_UTC_LOST : FAULT_CLOCK_HOLDOVER, name);
+	SAY(fault->part, CHECKS_PART_REFERENCE);
 	SAY(fault->fault, "%s: %s%s", name,
 	    lost ? "no bound to UTC" : "clock HOLDOVER against UTC", cause);
 	SAY(fault->next,
@@ -261,7 +250,7 @@ void checks_clock_quality(struct findings *found,
 			  const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
-	const struct verdict_fault *cause = find_cause(found->verdict);
+	const struct verdict_fault *cause = find_time_link(found->verdict);
 	char first[160] = "";
 	struct verdict_fault *fault;
 
@@ -285,11 +274,8 @@ void checks_clock_quality(struct findings *found,
 	if (cause != NULL)
 		SAY(first, "fix %s of %s first, which can cause this; then ",
 		    faults_kind(cause->code)->name, cause->node);
-	if (node->reported)
-		SAY(fault->next, "%son %s: raftfs clock", first,
-		    collect_name(node));
-	else
-		SAY(fault->next, "%s%s clock", first, found->raftfs);
+	SAY(fault->next, "%son %s: %s clock", first, collect_name(node),
+	    node->reported ? "raftfs" : found->raftfs);
 }
 
 /* -- wrong dates ----------------------------------------------------------- */
@@ -457,18 +443,19 @@ void checks_file_time(struct findings *found, const struct collect_node *node)
 		if (!found->nodes->node[i].reported &&
 		    shares_error(&found->nodes->node[i], -ahead_ns))
 			return;
-	fault = report_date(found, "file times are", ahead_ns,
-			    "this host's clock");
+	const char *here = collect_name(&found->nodes->node[0]);
+	char clock[CONFIG_PATH_MAX + 16];
+
+	SAY(clock, "the clock of %s", here);
+	fault = report_date(found, "file times are", ahead_ns, clock);
 	if (has_utc(found))
-		SAY(fault->next,
-		    "check this host's clock, and: %s clock sources",
+		SAY(fault->next, "check %s, and there: %s clock sources", clock,
 		    found->raftfs);
 	else
 		SAY(fault->next,
-		    "set this host's clock, or if it is right, run: %s clock "
-		    "set "
-		    "now; see FILE TIMES in raftfs(7)",
-		    found->raftfs);
+		    "set %s, or if it is right, run there: %s clock set now; "
+		    "see FILE TIMES in raftfs(7)",
+		    clock, found->raftfs);
 }
 
 /* A missing bound is a fault of its own. */

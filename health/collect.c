@@ -123,6 +123,17 @@ static DistributedFs__ControlReply *end_request(struct question *question,
 	return question->reply;
 }
 
+/* No supervisor starts on a failed disk, so nobody else can tell of it. */
+static void examine_disk(struct collect_node *node)
+{
+	node->disk.error = 0;
+	if (node->supervisor_err != RFS_ERR_CLOSED || node->data_dir[0] == '\0')
+		return;
+	node_disk_ask(node->data_dir, &node->disk);
+	if (node->disk.error != 0)
+		node_disk_device(node->disk.dir, node->device);
+}
+
 static bool ask_all(struct collect_nodes *nodes, int64_t limit_ns)
 {
 	struct question questions[CONFIG_NODES_MAX][4];
@@ -148,6 +159,7 @@ static bool ask_all(struct collect_nodes *nodes, int64_t limit_ns)
 		node->storage = end_request(&questions[i][3], &any);
 		node->supervisor_err = questions[i][0].err;
 		node->timesync_wall_ns = questions[i][1].wall_ns;
+		examine_disk(node);
 		node->is_silent = false;
 		for (size_t k = 0; k < 4; k++)
 			node->is_silent |=
@@ -442,6 +454,25 @@ collect_supervisor(const struct collect_node *node)
 	return node->supervisor == NULL ? NULL : node->supervisor->supervisor;
 }
 
+const DistributedFs__SupervisorStatus *
+collect_supervisor_of(const struct collect_nodes *nodes, const char *name)
+{
+	const struct collect_node *node = collect_named(nodes, name);
+
+	if (node != NULL && collect_supervisor(node) != NULL)
+		return collect_supervisor(node);
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			collect_raft(&nodes->node[i]);
+
+		for (size_t k = 0; raft != NULL && k < raft->n_peers; k++)
+			if (raft->peers[k]->disk_notice != NULL &&
+			    strcmp(raft->peers[k]->name, name) == 0)
+				return raft->peers[k]->disk_notice;
+	}
+	return NULL;
+}
+
 const DistributedFs__TimesyncStatus *
 collect_clock(const struct collect_node *node)
 {
@@ -528,6 +559,15 @@ bool collect_disk_is_full(const struct collect_node *node)
 
 	return (raft != NULL && raft->disk_full) ||
 	       (storage != NULL && storage->disk_full);
+}
+
+bool collect_disk_has_failed(const struct collect_node *node)
+{
+	const DistributedFs__SupervisorStatus *status =
+		collect_supervisor(node);
+
+	return status != NULL && status->disk_failure != NULL &&
+	       !status->disk_failure->is_full;
 }
 
 const char *collect_name(const struct collect_node *node)

@@ -8,6 +8,7 @@
 
 #include "common/err.h"
 #include "common/config/config.h"
+#include "common/config/node_disk.h"
 #include "proto/control.pb-c.h"
 
 /* Sends one request and waits at most two seconds for the reply. The caller
@@ -38,6 +39,11 @@ struct collect_node {
 	/* True if the Raft log is missing, so the supervisor would refuse to
 	 * start. */
 	bool lacks_log;
+	/* What this process finds about data_dir; set only if no supervisor
+	 * has answered. `device` is that of disk.dir. */
+	struct node_disk_fault disk;
+	char device[NODE_DISK_DEVICE_BYTES];
+	char data_dir[CONFIG_PATH_MAX]; /* "" if it is not to be examined */
 	int64_t timesync_wall_ns; /* wall clock when timesyncd answered */
 
 	/* True if this node was not asked directly: collect_cluster() got its
@@ -143,6 +149,14 @@ bool collect_link_works(const DistributedFs__LinkStatus *link);
 /* Returns true if any daemon of the node has answered. */
 bool collect_has_answered(const struct collect_node *node);
 bool collect_disk_is_full(const struct collect_node *node);
+/* Returns true if the node's supervisor says that the disk of data_dir has
+ * failed. The room that storaged may still report is then out of date. */
+bool collect_disk_has_failed(const struct collect_node *node);
+
+/* Returns the status of a node's supervisor: its own answer, or else the disk
+ * notice that it has sent to another node. Returns NULL if there is neither. */
+const DistributedFs__SupervisorStatus *
+collect_supervisor_of(const struct collect_nodes *nodes, const char *name);
 
 /* The name of a node: from its answer, else its configuration, else its
  * directory. Never NULL. */

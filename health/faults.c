@@ -50,6 +50,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "needs this link"),
 	KIND(PROTOCOL_MISMATCH, WARNING,
 	     "the cluster survives one failure less"),
+	KIND(DISK_FAILED, WARNING,
+	     "this node stores and serves nothing; the cluster survives one "
+	     "failure less"),
 	KIND(DISK_FULL, WARNING,
 	     "reads on this node may wait until it has room; with a majority "
 	     "full, writes are refused (no space)"),

@@ -68,6 +68,11 @@ bool findings_is_member(const struct findings *found, const char *node)
 	return false;
 }
 
+bool findings_has_failed_disk(const struct findings *found, const char *node)
+{
+	return verdict_has(found->verdict, FAULT_DISK_FAILED, node);
+}
+
 bool findings_is_witness(const struct findings *found, const char *node)
 {
 	return roles_of(found->nodes, node) == ROLE_WITNESS;

@@ -17,8 +17,8 @@ struct findings {
 	struct verdict *verdict;
 	uint32_t size;	/* the number of voters in the cluster */
 	uint32_t alive; /* voters that are known to take part in consensus */
-	/* How many voters in `alive` are witnesses (nodes that normally keep no
-	 * file data) that lag too far behind. */
+	/* How many voters in `alive` have a failed disk, or are witnesses
+	 * (nodes that normally keep no file data) that lag too far behind. */
 	uint32_t away;
 	/* The status with the newest list of members, or NULL. */
 	const DistributedFs__RaftStatus *newest;
@@ -43,6 +43,10 @@ void findings_name_files(struct verdict_fault *fault, char *const *paths,
 /* Returns true if the node is a member of the cluster, and false if it was
  * removed or is not added yet. */
 bool findings_is_member(const struct findings *found, const char *node);
+
+/* Returns true if the node has the fault DISK_FAILED. What it still reports
+ * about its room and its copies is then out of date. */
+bool findings_has_failed_disk(const struct findings *found, const char *node);
 
 bool findings_is_witness(const struct findings *found, const char *node);
 

@@ -10,6 +10,7 @@
 #include "common/version.h"
 #include "health/capacity.h"
 #include "health/catch_up.h"
+#include "health/causes.h"
 #include "health/checks.h"
 #include "health/recovery.h"
 #include "health/store.h"
@@ -126,6 +127,19 @@ static void count_alive(struct findings *found)
 	}
 }
 
+/* A raftd outlives its disk until it has to write. */
+static void count_doomed(struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+
+		found->away +=
+			collect_raft(node) != NULL &&
+			votes(collect_raft(node)) &&
+			findings_has_failed_disk(found, collect_name(node));
+	}
+}
+
 /* --- faults of the whole cluster --- */
 
 /* No daemon of the only node that was asked can ask the others. */
@@ -133,6 +147,30 @@ static bool is_blind(const struct findings *found)
 {
 	return found->nodes->count == 1 && found->size != 1 &&
 	       collect_raft(&found->nodes->node[0]) == NULL;
+}
+
+/* Only a node that has its log can go on alone. */
+static void advise_majority(const struct findings *found,
+			    struct verdict_fault *fault)
+{
+	if (found->size == 1) {
+		SAY(fault->next, "repair the only node, as its fault says");
+		return;
+	}
+	SAY(fault->next, "start nodes until %u run and reach each other",
+	    found->size / 2 + 1);
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const char *name = collect_name(node);
+
+		if (collect_raft(node) == NULL || !votes(collect_raft(node)) ||
+		    findings_has_failed_disk(found, name))
+			continue;
+		SAY_MORE(fault->next,
+			 "; if they are lost for good, on %s: %s members rescue",
+			 name, node->reported ? "raftfs" : found->raftfs);
+		return;
+	}
 }
 
 static void look_for_leader(struct findings *found)
@@ -159,10 +197,7 @@ static void look_for_leader(struct findings *found)
 		    "wait a second for the election, then: %s members",
 		    found->raftfs);
 	else
-		SAY(fault->next,
-		    "start nodes until %u run; if they do, check the network; "
-		    "if they are lost for good: %s members rescue",
-		    found->size / 2 + 1, found->raftfs);
+		advise_majority(found, fault);
 }
 
 /* All of them wait for the same nodes: the first says it. */
@@ -341,7 +376,8 @@ static void find_least_room(const struct findings *found)
 
 		if (storage == NULL ||
 		    !findings_is_member(found, collect_name(node)) ||
-		    findings_is_witness(found, collect_name(node)))
+		    findings_is_witness(found, collect_name(node)) ||
+		    findings_has_failed_disk(found, collect_name(node)))
 			continue;
 		/* The others take the data of a node whose disk is out. */
 		if (roles_lacks_chunk_disk(storage))
@@ -396,12 +432,11 @@ static bool follows_log(const struct findings *found,
 			const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
-	const struct verdict *verdict = found->verdict;
+	const char *name = collect_name(node);
 
-	for (size_t i = 0; i < verdict->fault_count; i++)
-		if (verdict->faults[i].code == FAULT_NODE_BEHIND &&
-		    strcmp(verdict->faults[i].node, collect_name(node)) == 0)
-			return false;
+	if (verdict_has(found->verdict, FAULT_NODE_BEHIND, name) ||
+	    findings_has_failed_disk(found, name))
+		return false;
 	return raft != NULL && found->leader != NULL &&
 	       raft->leader == found->leader->leader;
 }
@@ -523,6 +558,7 @@ static bool judge_unanswered(struct findings *found)
 	for (size_t i = 0; i < nodes->count; i++)
 		if (collect_has_answered(&nodes->node[i]))
 			return false;
+	checks_failed_disks(found);
 	if (first->supervisor_err == RFS_ERR_DENIED) {
 		fault = findings_add(found, FAULT_NO_ACCESS, first->name);
 		SAY(fault->fault, "permission denied in %s", first->run_dir);
@@ -544,7 +580,9 @@ static bool judge_unanswered(struct findings *found)
 		    first->supervisor_err == RFS_ERR_TIMEDOUT ? "restart"
 							      : "start");
 	}
-	SAY(found->verdict->line, "cannot connect: %s", fault->fault);
+	causes_sort(found);
+	SAY(found->verdict->line, "cannot connect: %s",
+	    found->verdict->faults[0].fault);
 	found->verdict->exit = CLI_UNREACHABLE;
 	return true;
 }
@@ -593,7 +631,7 @@ static bool judge_outsider(struct findings *found)
 	SAY(fault->next,
 	    "if it is new, on a member: raftfs members add %s --config FILE",
 	    collect_name(node));
-	recovery_advise_empty_host(fault, collect_name(node));
+	recovery_advise_empty_host(found, fault);
 	return true;
 }
 
@@ -609,8 +647,8 @@ void health_check_bare_host(const char *path, struct verdict *verdict)
 	    path);
 	SAY(verdict->line, "%s", fault->fault);
 	SAY(fault->next, "for a new cluster: raftfs init; to join one, on a "
-			 "node: raftfs invite");
-	recovery_advise_empty_host(fault, NULL);
+			 "node: raftfs invite; if this host was a node, "
+			 RECOVERY_SEE_MANUAL);
 }
 
 /* --- all together --- */
@@ -639,7 +677,7 @@ static void check_release(struct findings *found,
 	    name, newest->needed_release);
 }
 
-/* Causes come before their consequences, and other notices last. */
+/* The more urgent faults come first, and notices last. */
 static checks_of_node *const checks[] = {
 	checks_sandboxes,     checks_lost_log,	    check_release,
 	checks_supervisor,    checks_address,	    checks_daemons,
@@ -674,6 +712,8 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	if (2 * found.alive <= found.size)
 		found.leader = NULL;
 	verdict->failure_pause_ns = catch_up_pause_ns(found.leader, nodes);
+	checks_failed_disks(&found);
+	count_doomed(&found);
 	look_for_leader(&found);
 	look_for_founders(&found);
 	checks_lost_data(&found);
@@ -683,6 +723,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 		for (size_t i = 0; i < nodes->count; i++)
 			checks[c](&found, &nodes->node[i]);
 	checks_schedules(&found);
+	causes_sort(&found);
 	if (found.leader == NULL && !is_blind(&found))
 		verdict->exit = CLI_NO_QUORUM;
 	else if (found.degraded)

@@ -1,9 +1,9 @@
 /* Writes the advice of `raftfs status` for nodes that are lost for good. The
  * functions do no I/O.
  *
- * Only the administrator knows whether a disk is dead or just not mounted. So
- * an advice lists choices, each with its condition. These functions append such
- * choices to a fault's advice, in this form:
+ * An advice has the commands for the case that the answers show. But only the
+ * administrator knows whether a silent host or a missing disk will come back.
+ * So these functions may append the other case, with its condition:
  *
  *	FIRST CHOICE; if CONDITION, on HOST: COMMAND; then on HOST: COMMAND
  *
@@ -14,15 +14,25 @@
 
 #include "health/findings.h"
 
+#define RECOVERY_SEE_MANUAL "see RECOVERY in raftfs(7)"
+
 /* Adds advice for the node `name`, about which another node has reported. Adds
  * nothing without a leader, because replacing a member needs a leader. */
 void recovery_advise_peer(const struct findings *found,
 			  struct verdict_fault *fault, const char *name);
 
-/* Adds advice for the case that `raftfs status` runs on a host without a Raft
- * log. Such a host cannot know how many other nodes are left. `name` is the
- * host's node name, or NULL if the host has no configuration either. */
-void recovery_advise_empty_host(struct verdict_fault *fault, const char *name);
+/* Writes the steps that replace the failed disk of `dir` on fault->node.
+ * `supervisor` is NULL if none runs there. */
+void recovery_advise_disk(const struct findings *found,
+			  struct verdict_fault *fault,
+			  const DistributedFs__SupervisorStatus *supervisor,
+			  const char *dir);
+
+/* Adds advice for the case that `raftfs status` runs on a node without a Raft
+ * log. Unless a majority has refused that node, it cannot know how many others
+ * are left, so the advice leads to a node that knows. */
+void recovery_advise_empty_host(const struct findings *found,
+				struct verdict_fault *fault);
 
 /* Handles the case that a peer has given up the first node of found->nodes. The
  * peer then refuses that node, and runs in another cluster, as after a rescue.

@@ -9,6 +9,24 @@
 #include "common/output/json_message.h"
 #include "health/known.h"
 
+bool verdict_has(const struct verdict *verdict, enum fault_code code,
+		 const char *node)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (verdict->faults[i].code == code &&
+		    strcmp(verdict->faults[i].node, node) == 0)
+			return true;
+	return false;
+}
+
+const struct verdict_fault *verdict_cause(const struct verdict *verdict,
+					  const struct verdict_fault *fault)
+{
+	while (fault->is_consequence && fault > verdict->faults)
+		fault--;
+	return fault;
+}
+
 void verdict_hide_paths(char *text)
 {
 	for (char *at = text; (at = strchr(at, '/')) != NULL; at++) {
@@ -60,6 +78,27 @@ static void print_topic(const char *label, const char *text)
 		printf("%-9s%s\n", label, text);
 }
 
+static void print_fault(const struct verdict *verdict,
+			const struct verdict_fault *fault)
+{
+	const struct verdict_fault *cause = verdict_cause(verdict, fault);
+
+	printf("  fault:  %s\n", fault->fault);
+	if (fault->files[0] != '\0')
+		printf("  files:  %s\n", fault->files);
+	printf("  effect: %s\n", fault->effect);
+	if (fault->is_consequence) {
+		printf("  cause:  %s%s%s%s", faults_kind(cause->code)->name,
+		       cause->node[0] != '\0' ? " of " : "", cause->node,
+		       cause->muted ? ", which is muted" : "");
+	} else {
+		printf("  next:   ");
+		hint_print(fault->next);
+	}
+	printf("\n  code:   %s (%s)\n", faults_kind(fault->code)->name,
+	       faults_severity_name(fault->code));
+}
+
 void verdict_print(const struct verdict *verdict)
 {
 	static const char *const labels[VERDICT_TOPICS] = {
@@ -80,19 +119,9 @@ void verdict_print(const struct verdict *verdict)
 	printf("%s%s%s\n", colour,
 	       by_topic ? verdict->topics[VERDICT_HEALTH] : verdict->line,
 	       plain);
-	for (size_t i = 0; i < verdict->fault_count; i++) {
-		const struct verdict_fault *fault = &verdict->faults[i];
-
-		if (fault->muted)
-			continue;
-		printf("  fault:  %s\n", fault->fault);
-		if (fault->files[0] != '\0')
-			printf("  files:  %s\n", fault->files);
-		printf("  effect: %s\n  next:   ", fault->effect);
-		hint_print(fault->next);
-		printf("\n  code:   %s (%s)\n", faults_kind(fault->code)->name,
-		       faults_severity_name(fault->code));
-	}
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (!verdict->faults[i].muted)
+			print_fault(verdict, &verdict->faults[i]);
 	if (verdict->versions[0] != '\0')
 		printf("  upgrade: version %s\n", verdict->versions);
 	if (verdict->version_awaits[0] != '\0')
@@ -142,6 +171,7 @@ static void fault_json(struct json *json, const struct verdict_fault *fault)
 	json_text(json, "severity", faults_severity_name(fault->code));
 	json_text(json, "node", fault->node);
 	json_bool(json, "muted", fault->muted);
+	json_bool(json, "consequence", fault->is_consequence);
 	json_close(json, '}');
 }
 

@@ -83,12 +83,19 @@ struct verdict {
 	/* The members that must be upgraded before cluster_version can rise, as
 	 * text. */
 	char version_awaits[RELEASES_TEXT_MAX];
-	/* The faults found. A fault is listed before the faults that it causes.
-	 */
+	/* The faults found. Each cause is followed by its consequences. */
 	struct verdict_fault faults[VERDICT_FAULTS_MAX];
 	size_t fault_count;
 	size_t faults_dropped;
 };
+
+bool verdict_has(const struct verdict *verdict, enum fault_code code,
+		 const char *node);
+
+/* Returns the cause of one of the verdict's faults, which is that fault itself
+ * unless it is a consequence. */
+const struct verdict_fault *verdict_cause(const struct verdict *verdict,
+					  const struct verdict_fault *fault);
 
 /* These two hide file names from people who read the status without logging in.
  * They drop the lists of files, and replace each word that is an absolute path

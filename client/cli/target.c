@@ -67,6 +67,7 @@ static int from_config(const char *path, struct collect_nodes *nodes)
 	if (err == RFS_ERR_OK) {
 		collect_add_config(nodes, config);
 		nodes->node[0].lacks_log = node_dir_lacks_log(config);
+		strcpy(nodes->node[0].data_dir, config->data_dir);
 	}
 	free(config);
 	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;

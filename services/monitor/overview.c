@@ -51,6 +51,7 @@ static void print_disk(struct json *json,
 	const DistributedFs__DiskSupply *space = storage->disk_space;
 	char outlook[CAPACITY_OUTLOOK_BYTES];
 
+	json_uint(json, "free_bytes", storage->free_bytes);
 	json_uint(json, "available_bytes", capacity_available_bytes(storage));
 	if (space == NULL)
 		return;
@@ -89,10 +90,11 @@ static void print_storage(struct json *json, const struct collect_node *node)
 		return;
 	json_open(json, "storage", '{');
 	json_uint(json, "clients", storage->clients);
-	json_uint(json, "free_bytes", storage->free_bytes);
 	json_bool(json, "disk_full", collect_disk_is_full(node));
 	json_uint(json, "chunks_missing", storage->chunks_missing);
-	print_disk(json, storage);
+	/* A failed disk still tells the room that it once had. */
+	if (!collect_disk_has_failed(node) && !roles_lacks_chunk_disk(storage))
+		print_disk(json, storage);
 	print_copies(json, storage->copies);
 	json_close(json, '}');
 }

@@ -673,7 +673,7 @@ static int answer_status(const struct cli *cli,
 			 const struct schedule_survey *survey)
 {
 	struct verdict *verdict = malloc(sizeof(*verdict));
-	const struct verdict_fault *fault = NULL;
+	struct verdict_fault *fault = NULL;
 	DistributedFs__Schedules *plan =
 		(DistributedFs__Schedules *)survey->sum.schedules;
 	const DistributedFs__Schedules reported = *plan;
@@ -688,6 +688,9 @@ static int answer_status(const struct cli *cli,
 	for (size_t i = 0; i < verdict->fault_count; i++)
 		if (verdict->faults[i].code == FAULT_BACKUP_FAILING)
 			fault = &verdict->faults[i];
+	if (fault != NULL && fault->is_consequence)
+		memcpy(fault->next, verdict_cause(verdict, fault)->next,
+		       sizeof(fault->next));
 	show_status(cli, survey, fault);
 	*plan = reported;
 	const int status = fault != NULL ? CLI_FAILED : CLI_OK;

@@ -66,7 +66,10 @@ static struct node_row node_row(const struct collect_node *node)
 		.chunk_disk = storage ? storage->chunk_disk : NULL,
 	};
 
-	if (storage && roles_lacks_chunk_disk(storage))
+	if (collect_disk_has_failed(node))
+		row.chunk_disk = NULL;
+	if (collect_disk_has_failed(node) ||
+	    (storage && roles_lacks_chunk_disk(storage)))
 		row.free_bytes = UNKNOWN;
 	for (size_t i = 0; supervisor && i < supervisor->n_children; i++)
 		row.restarts += supervisor->children[i]->restarts;

@@ -21,7 +21,7 @@ function showVerdict(tone, state, text) {
 function describeHealth(data) {
   const spare = data.failures_tolerated;
   if (spare === null) return data.line.replace(`${data.state}: `, "");
-  const running = data.nodes.filter(({ raft, storage }) => raft && storage).length;
+  const running = data.nodes.filter((node) => node.raft && node.storage && !hasFault(data, "DISK_FAILED", node)).length;
   return [`${running} of ${plural(data.nodes.length, "node")} up. `,
     spare > 0 ? `The quorum survives ${plural(spare, "failure")}.` : "The next failure can stop the cluster.",
     hasFault(data, "NODE_BEHIND") && data.failure_pause_ns >= 5e9 &&
@@ -33,6 +33,7 @@ function describeHealth(data) {
 
 const hasFault = ({ faults }, code, node) =>
   faults.some((fault) => fault.code === code && (!node || fault.node === node.name));
+const hasDeadDisk = (data, node) => ["DISK_FAILED", "CHUNK_DISK_OUT"].some((code) => hasFault(data, code, node));
 const isWitness = (node) => node.member_role === "witness";
 const dataNodes = ({ nodes }) => nodes.filter((node) => !isWitness(node));
 const toneOf = (fault) => !fault.muted && ["critical", "warning"].includes(fault.severity) ? fault.severity : "quiet";
@@ -41,12 +42,16 @@ const toneOf = (fault) => !fault.muted && ["critical", "warning"].includes(fault
 const isOpen = new Map();
 
 // Causes come first, so only the first fault begins open.
-function faultCard(fault, i) {
+function faultCard(fault, i, faults) {
+  const cause = faults.slice(0, i).findLast((other) => !other.consequence);
   const key = `${fault.code} ${fault.node}`;
   const card = html(`details.card.${toneOf(fault)}`,
     html("summary", badge(toneOf(fault), fault.code), " ", html("strong", fault.fault), " ",
       html("small", fault.severity, fault.muted && ", muted")),
-    facts({ Effect: fault.effect, Next: html("code", fault.next) }));
+    facts({
+      Effect: fault.effect,
+      ...fault.consequence ? { Cause: cause.fault } : { Next: html("code", fault.next) },
+    }));
   card.open = isOpen.get(key) ?? i === 0;
   card.firstChild.onclick = () => { isOpen.set(key, !card.open); };
   return card;
@@ -65,6 +70,7 @@ const toneAt = (data, percent) => percent >= 100 ? "critical" : percent >= data.
 const percentOf = ({ disk, disk_full }) => disk_full ? 100 : Math.max(disk.percent, disk.inodes_percent);
 
 function diskGauge(data, { name, storage }) {
+  if (hasDeadDisk(data, { name })) return gauge(name, toned("critical", "disk out of use"), "quiet", 0);
   if (!storage?.disk) return gauge(name, storage ? `${bytes(storage.available_bytes)} free` : "no answer", "quiet", 0);
   const percent = percentOf(storage);
   const what = storage.disk.inodes_percent > storage.disk.percent ? "of inodes used" : "used";
@@ -82,6 +88,7 @@ function diskBar(disk, tone) {
 }
 
 function describeWitness(data, { name, storage }) {
+  if (hasDeadDisk(data, { name })) return note(`The witness ${name} `, toned("critical", "has lost its disk"));
   if (!storage) return note(`The witness ${name} does not answer`);
   if (hasFault(data, "ONE_COPY")) return note(`The witness ${name} takes no new data while one-copy is on`);
   return note(`The witness ${name} `, storage.disk_full ? toned("critical", "is full") :
@@ -117,7 +124,8 @@ function copiesTile(data) {
   if (!data.nodes.some((node) => node.storage)) return tile("Copies");
   if (hasFault(data, "DATA_LOST")) return tile("Copies", toned("critical", "data lost"), note("Some data has no copy"));
   const holders = dataNodes(data);
-  const lacks = holders.map((node) => !node.storage ? `${node.name} does not answer` :
+  const lacks = holders.map((node) => hasDeadDisk(data, node) ? `${node.name} lacks its disk` :
+    !node.storage ? `${node.name} does not answer` :
     ["COPIES_MISSING", "NODE_BEHIND", "LOG_MISSING", "STATE_REBUILDING"].some((code) => hasFault(data, code, node)) &&
       `${node.name} lacks data`).filter(Boolean);
   const value = `${holders.length - lacks.length} of ${holders.length}`;
@@ -209,7 +217,7 @@ function snapshotsTile({ tree, schedules }) {
     ...tree.oldest_snapshot_age_ns >= 0 && { Oldest: `${age(tree.oldest_snapshot_age_ns)} ago` },
     "Old data": bytes(tree.history_bytes),
     Schedule: kept.map((period) => `${schedules[period]} ${period}`).join(", ") || "none",
-    History: describeWindow(tree),
+    Window: describeWindow(tree),
   }));
 }
 
@@ -227,7 +235,9 @@ function describeLease(raft) {
   return [toned("good", "valid"), "; reads need no message"];
 }
 
-function describeDisk({ storage, raft }) {
+function describeDisk(data, { name, storage, raft }) {
+  if (hasDeadDisk(data, { name })) return toned("critical", "out of use");
+  if (!storage) return null;
   return commas([storage.disk_full ? toned("critical", "full") : `${bytes(storage.available_bytes)} free`,
     raft?.disk_ns > 0 && `sync in ${duration(raft.disk_ns)}`,
     storage.chunks_missing > 0 && toned("warning", `lacks ${storage.chunks_missing} chunks`),
@@ -254,9 +264,9 @@ function roleBadge({ asked, raft }) {
   return badge("quiet", ["voter", ""].includes(raft.standing) ? raft.role : raft.standing);
 }
 
-function nodeCard(node, faults) {
+function nodeCard(node, data) {
   const { raft, storage, clock } = node;
-  const worst = faults.find((fault) => fault.node === node.name && toneOf(fault) !== "quiet");
+  const worst = data.faults.find((fault) => fault.node === node.name && toneOf(fault) !== "quiet");
   return html(`article.card.${worst ? toneOf(worst) : "quiet"}`,
     html("div.row", html(`h3.key.${node.series}`, node.name), roleBadge(node),
       node.member_role && badge("quiet", node.member_role),
@@ -265,7 +275,7 @@ function nodeCard(node, faults) {
       Log: raft && `term ${raft.term}, committed ${raft.commit_index.toLocaleString()}`,
       Lease: raft && describeLease(raft),
       Clock: clock && describeClock(clock),
-      Disk: storage && describeDisk(node),
+      Disk: describeDisk(data, node),
       ...node.objects && {
         Objects: node.objects.reachable ? `${bytes(node.objects.cached_bytes)} cached` : toned("warning", "not reached"),
       },
@@ -289,7 +299,7 @@ export function show(data) {
     quotasTile(data, "Volumes", ["volume"], data.tree?.volumes, "No container has a volume here"),
     quotasTile(data, "Quotas", ["directory", "user"], null, "No directory or user has a limit"),
     snapshotsTile(data)]);
-  fill(part("nodes"), data.nodes.map((node) => nodeCard(node, data.faults)));
+  fill(part("nodes"), data.nodes.map((node) => nodeCard(node, data)));
   if (data.history?.length > 0) fill(part("history"), data.history.map(historyRow).reverse());
   showCharts(data);
   window.onresize = () => showCharts(data);

@@ -12,6 +12,7 @@ make_hosts
 if [ -n "${LAYOUT:-}" ]; then
 	try_all_disasters "$LAYOUT"
 else
+	try_disaster three dead 1
 	try_disaster witness empty 2
 	try_disaster hdd ssd 1
 	try_disaster three rekeyed 2

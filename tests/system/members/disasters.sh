@@ -11,6 +11,11 @@
 #	hdd          the same, and each server has a chunk_dir that the data fills by half
 #	bucket       three nodes that keep all, and a bucket; see tests/real/objects/advice_test.sh
 # Disasters:
+#	lost         the victim loses power and its network, and comes back with its disks
+#	dead         its disk fails while it runs: ext4 shuts down
+#	read-only    the same, but ext4 finds an error and becomes read-only
+#	full         another program fills its disk
+#	daemon       its storaged is killed until it is held
 #	empty        the victim boots with a new disk for its file data
 #	ssd          it boots with a new data_dir beside its sound chunk_dir, which it has in each layout
 #	reinstalled  it has a new system, and nothing of raftfs but the programs and a chunk_dir
@@ -22,13 +27,17 @@
 #
 # Host 1 has founded the cluster. The victim makes the backups, unless it is a witness. The owner
 # (owner.py) first looks at the victim. If that is host 2, and was not given up, she begins at host 1.
-# PROGRAMS=DIR runs another build, such as that of an earlier release.
+# The nodes of victim 2 run without systemd, and the others as if raftfs.service had started them.
+# The hosts have only the programs of the Essential packages, and of those that ours depend on.
+# PROGRAMS=DIR runs another build.
 
-: "${DISASTERS:=empty ssd reinstalled rekeyed majority given-up all-old all-new}" "${VICTIMS:=1 2 3}" "${PROGRAMS:=$B}"
+: "${DISASTERS:=lost dead read-only full daemon empty ssd reinstalled rekeyed majority given-up all-old all-new}"
+: "${VICTIMS:=1 2 3}" "${PROGRAMS:=$B}"
 DATA_MIB=80
 RESCUE_SILENCE_S=10 # of raftd/rescue.h: nobody decides faster that two hosts are lost for good
 
-at() { in_node "$1" timeout 300 "$PROGRAMS/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"; } # N args...
+on_host() { PATH=$HOST_PATH in_node "$@"; }                                                  # N command...
+at() { on_host "$1" timeout 300 "$PROGRAMS/raftfs" -c "$W/n$1/raftfs.conf" "${@:2}"; } # N args...
 
 # --- hosts
 
@@ -46,9 +55,18 @@ fit_disk() { # directory MiB
 	mkdir -p "$1" && mount -t tmpfs -o "size=$2M,mode=755" disk "$1"
 }
 
+fit_ext4() { # directory
+	! mountpoint -q "$1" || umount -l "$1" || return
+	mkdir -p "$1" && truncate -s 700M "$W/image" && PATH=$PATH:/usr/sbin mkfs.ext4 -q -m 0 "$W/image" &&
+		mount -o loop,errors=remount-ro "$W/image" "$1" && rm "$W/image"
+}
+
+has_real_disk() { [[ $1 = "$victim" && ($disaster = dead || $disaster = read-only) ]]; } # N
+
 # A witness needs 112 MiB, and one that was given up also keeps its old log.
 fit_ssd() { # N
 	local mib=500
+	! has_real_disk "$1" || { fit_ext4 "$W/n$1/data"; return; }
 	! is_witness "$1" || mib=$([ "$disaster" = given-up ] && echo 180 || echo 130)
 	fit_disk "$W/n$1/data" "$mib"
 }
@@ -69,7 +87,7 @@ power_off() { # N
 }
 
 # A node may refuse to start.
-boot() { in_node "$1" "$PROGRAMS/raftfs-supervisor" -d -c "$W/n$1/raftfs.conf" >>"$W/n$1/log" 2>&1 </dev/null || true; }
+boot() { on_host "$1" "$PROGRAMS/raftfs-supervisor" -d -c "$W/n$1/raftfs.conf" >>"$W/n$1/log" 2>&1 </dev/null || true; }
 
 reinstall() { # N
 	power_off "$1" && fit_ssd "$1" &&
@@ -97,7 +115,11 @@ make_files() {
 	done
 }
 
-make_hosts() { world 3 && rm -r "$W"/n[1-3]/* && make_files || exit 2; }
+make_hosts() {
+	HOST_PATH=$W/bin
+	world 3 && rm -r "$W"/n[1-3]/* && make_files &&
+		python3 tests/system/members/declared_programs.py debian/control "$HOST_PATH" || exit 2
+}
 
 reload() { kill -HUP "$(cat "$W/n$1/run/supervisor.pid")"; } # N
 
@@ -113,6 +135,7 @@ has_checkpoint() { [ "$layout" != bucket ] || at 1 objects checkpoint; }
 found_cluster() {
 	local n keeper=$victim
 	! is_witness "$victim" || keeper=1
+	if [ "$victim" = 2 ]; then unset RAFTFS_LAST_END; else export RAFTFS_LAST_END=$W/last-end; fi
 	for_each new_host 1 2 3 && fit_disk "$W/nas" 1024 && at 1 init $(disk_options 1) $(role_option 1) || return
 	for n in 2 3; do
 		at "$n" join $(disk_options "$n") $(role_option "$n") 10.77.7.1 "$(at 1 invite -q)" || return
@@ -122,10 +145,33 @@ found_cluster() {
 		wait_until 20 has_checkpoint && wait_until 30 at 1 status
 }
 
+# EXT4_IOC_SHUTDOWN, without a flush of the journal.
+shut_down() { # directory
+	python3 -c 'import fcntl, os, sys; fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587d, (2).to_bytes(4, sys.byteorder))' "$1"
+}
+
+is_held() { # N daemon: or else it is killed
+	at "$1" status | grep -q "$2 is held" && return
+	supervisor_pid[$1]=$(cat "$W/n$1/run/supervisor.pid")
+	kill_if_running "$@"
+	unset "supervisor_pid[$1]"
+	return 1
+}
+
+write_elsewhere() { wait_until 20 at $((victim % 3 + 1)) put "$W/tree/ann/thesis/ch600000" /meanwhile; }
+
 # Sets `members` to those of the present cluster, and `lost` to the hosts without its log.
 strike() {
+	local data=$W/n$victim/data
 	lost=("$victim") members=(1 2 3)
 	case $disaster in
+	lost) lost=() && in_node "$victim" ip link set eth0 down && power_off "$victim" && write_elsewhere ;;
+	dead) device=$(findmnt -no SOURCE "$data") && shut_down "$data" && write_elsewhere ;;
+	read-only)
+		device=$(findmnt -no SOURCE "$data") && echo test >"/sys/fs/ext4/${device##*/}/trigger_fs_error" && write_elsewhere
+		;;
+	full) lost=() && ! cat /dev/zero >"$data/ballast" && write_elsewhere ;;
+	daemon) lost=() && wait_until 30 is_held "$victim" storaged ;;
 	empty)
 		power_off "$victim" || return
 		if has_hdd "$victim"; then lost=() && fit_hdd "$victim"; else fit_ssd "$victim"; fi && boot "$victim"
@@ -152,13 +198,75 @@ strike() {
 	esac
 }
 
+# --- what the owner is told
+
+# N CAUSE...: host N has these faults in this order, and besides them only consequences and notices.
+# A cause is a pattern for "CODE NODE".
+has_causes() {
+	local pattern
+	pattern=$(IFS=, && echo "${*:2}")
+	RAFTFS_SOCKET=$W/n$1/raftfs.conf on_host "$1" "$PROGRAMS/raftfs" status --json >"$W/status.$1" 2>/dev/null
+	jq -e --arg pattern "^$pattern\$" '(.faults[0].consequence | not) and
+		([.faults[] | select(.severity != "notice" and (.consequence | not)) | "\(.code) \(.node)"] |
+			join(",") | test($pattern))' "$W/status.$1"
+}
+
+shows() { # "N..." CAUSE...
+	local n
+	for n in $1; do
+		wait_until 20 has_causes "$n" "${@:2}" && continue
+		echo "host$n does not show ${*:2}, but: $(jq -c .faults "$W/status.$n")"
+		return 1
+	done
+}
+
+names_disk() { jq -r '.faults[0].fault' "$W/status.$1" | grep -F "$W/n$victim/data ($device)"; } # N
+
+has_no_room_on_page() { # N
+	in_node "$1" curl -s --noproxy '*' http://127.0.0.1:7103/page.json |
+		jq -e --arg node "host$victim" '.faults[0].code == "DISK_FAILED" and .fullest != $node and
+			(.nodes[] | select(.name == $node) | .storage.available_bytes == null)'
+}
+
+# Each disaster has one line here, which runs before the owner repairs anything.
+is_told() {
+	local others left=$((victim == 1 ? 2 : 1)) node=host$victim
+	others=$(seq 3 | grep -vx "$victim")
+	case $disaster in
+	lost | reinstalled) shows "$others" "NODE_DOWN $node" ;;
+	dead | read-only)
+		shows "1 2 3" "DISK_FAILED $node" && for_each names_disk 1 2 3 && wait_until 20 has_no_room_on_page "$left"
+		;;
+	full) shows "1 2 3" "DISK_FULL $node" ;;
+	daemon) shows "1 2 3" "DAEMON_UNSTABLE $node" ;;
+	empty) if has_hdd "$victim"; then shows "1 2 3" "CHUNK_DISK_OUT $node"; else is_told_of_empty_disk; fi ;;
+	ssd) is_told_of_empty_disk ;;
+	rekeyed) shows "$others" "(LINK_REFUSED|NODE_DOWN) $node" ;;
+	majority) shows "$left" "NO_QUORUM " "NODE_DOWN host." "NODE_DOWN host." ;;
+	given-up) shows "${lost[0]}" "(NO_QUORUM|LINK_REFUSED) .*" ;;
+	all-old) shows 1 "NO_DAEMON host1" && shows "2 3" "NOT_MEMBER host." ;;
+	all-new) shows "1 2 3" "NO_DAEMON " ;;
+	esac
+}
+
+# The founder does not start without its log.
+is_told_of_empty_disk() {
+	if [ "$victim" = 1 ]; then
+		shows 1 "NO_DAEMON $node" && shows "$others" "NODE_DOWN $node"
+	else
+		shows "1 2 3" "LOG_MISSING $node"
+	fi
+}
+
 call_owner() {
 	local n options=(--lost "${lost[@]}" --members "${members[@]}" --begin "$victim")
 	[[ $victim != 2 || $disaster = given-up ]] || options+=(--begin 1)
+	[ "$disaster" != lost ] || options+=(--begin $((victim % 3 + 1)))
 	for n in 1 2 3; do options+=("--disks=$(disk_options "$n")" "--roles=$(role_option "$n")"); done
 	! is_witness 3 || options+=(--witness 3)
 	[ "$layout" != bucket ] || options+=("--bucket=$bucket_options --prefix $PREFIX")
-	python3 tests/system/members/owner.py --on "$ON" --programs "$PROGRAMS" --dir "$W" --backups "$W/nas" "${options[@]}"
+	python3 tests/system/members/owner.py --on "$ON" --programs "$PROGRAMS" --path "$HOST_PATH" --dir "$W" \
+		--backups "$W/nas" "${options[@]}"
 }
 
 # --- the result
@@ -181,14 +289,18 @@ has_working_backup() {
 }
 
 try_disaster() { # layout disaster victim
-	local layout=$1 disaster=$2 victim=$3 lost members status story=$W/$1-$2-$3.txt
+	local layout=$1 disaster=$2 victim=$3 lost members device status story=$W/$1-$2-$3.txt
+	if has_real_disk "$victim" && [ ! -c /dev/loop-control ]; then
+		skip "$layout, $disaster, host$victim" "no loop devices"
+		return
+	fi
 	found_cluster >"$story" 2>&1 && {
-		strike && call_owner && [ "$(at 1 members | grep -c ' voter')" = 3 ] &&
+		strike && is_told && call_owner && [ "$(at 1 members | grep -c ' voter')" = 3 ] &&
 			for_each is_as_before 1 2 3 && has_working_backup
 	} >"$story" 2>&1
 	status=$?
 	[ $status = 0 ] || sed 's/^/# /' "$story"
-	ok "$layout, $disaster, host$victim: the advice leads to a healthy cluster with all files and a backup" $status
+	ok "$layout, $disaster, host$victim: the cause comes first, and its advice leads to a healthy cluster with all files and a backup" $status
 }
 
 try_all_disasters() { # layout

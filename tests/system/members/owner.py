@@ -1,9 +1,9 @@
 """Plays the owner of a cluster after a disaster: she reads `raftfs status`, and runs what it says.
 
 disasters.sh starts this program. She knows what has happened to her three hosts, and so which
-conditions of an advice are true. She knows no command of her own. The exit status is 0 once each
-host calls the whole cluster healthy. It is 1 if an advice is refused, comes again after she has
-followed it, or has no step that fits.
+conditions of an advice are true. She knows no command of her own, but opens the manual where an
+advice says so. The exit status is 0 once each host calls the whole cluster healthy. It is 1 if an
+advice is refused, comes again after she has followed it, has no step that fits, or has too many.
 """
 import argparse
 import dataclasses
@@ -21,7 +21,13 @@ PATIENCE_S = int(os.environ.get("PATIENCE_S", "240"))  # for a fault that should
 STEADY_S = 2  # she acts only on an advice that has stood so long
 # These commands only show something. An advice with no other command means "wait".
 LOOKS = re.compile(r"raftfs (status nodes|clock|members$|objects$|backup (list|status)|scrub$)")
-STEP = re.compile(r"(?:on (?P<where>[^:,]+): )?(?P<command>(?:raftfs|touch|systemctl) [^;,]*)")
+# Steps that an advice gives in words. She does them with her hands, or with her own tools.
+BY_HAND = r"mount a new disk at [^;,]*|stop raftfs-supervisor \(process \d+\)|free space on host\d|bring host\d back"
+STEP = re.compile(r"(?:on (?P<where>[^:,]+): )?"
+                  rf"(?P<command>{BY_HAND}|(?:raftfs|raftfs-supervisor|touch|systemctl) [^;,]*)")
+CONDITION = re.compile(r"(if|for|to) .*?(?=, on |, first run|, see |: |$)")
+CHOICES_MAX = 3  # the usual case, its alternative, and the way to the manual
+SEE_MANUAL = "see RECOVERY in raftfs(7)"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,7 +58,7 @@ class Owner:
     def call(self, host: int, words: list[str]) -> subprocess.CompletedProcess[str]:
         return subprocess.run([self.world.on, str(host), "timeout", "300", *words], check=False, text=True,
                               stdin=subprocess.DEVNULL, capture_output=True,
-                              env={**os.environ, "RAFTFS_SOCKET": self.config(host)})
+                              env={**os.environ, "RAFTFS_SOCKET": self.config(host), "PATH": self.world.path})
 
     def raftfs(self, host: int, words: list[str]) -> subprocess.CompletedProcess[str]:
         return self.call(host, [f"{self.world.programs}/raftfs", "-c", self.config(host), *words])
@@ -61,6 +67,12 @@ class Owner:
         """The first fault that is no notice. None: the host is healthy."""
         said = self.call(host, [f"{self.world.programs}/raftfs", "status", "--json"])
         status = json.loads(said.stdout)
+        for fault in status["faults"]:
+            if fault["consequence"] == bool(fault["next"]):
+                fail(f"only a cause has an advice: {fault}")
+            conditions = [choice for choice in fault["next"].split("; ") if CONDITION.match(choice)]
+            if len(conditions) > CHOICES_MAX or re.search(r"\bkill\b", fault["next"]):
+                fail(f"this is not the command for one case: {fault}")
         for fault in status["faults"]:
             if fault["severity"] != "notice":
                 return Advice(host, fault["code"], fault["next"])
@@ -96,11 +108,9 @@ class Owner:
             "if its disk is gone": bool(self.lost),
             "if this host was a node": here in self.members,
             "to join one": has_cluster and here not in self.members,
-            "if a majority is lost": has_cluster and not has_majority,
             "if they are lost for good": not has_majority,
             "if all nodes are lost": not has_cluster,
             "if all disks are gone": not has_cluster,
-            "if only a bucket is left": not has_cluster and self.world.bucket is not None,
             "for a new, mounted disk": True,
         }
         return known.get(condition, False)
@@ -108,14 +118,29 @@ class Owner:
     def choose(self, advice: Advice) -> str:
         """The last choice whose condition is true, or else the first one without a condition."""
         choices = re.split(r"; (?!then )", advice.text)
-        conditions = [re.match(r"(if|for|to) .*?(?=, on |, first run|, see |: |$)", choice) for choice in choices]
+        conditions = [CONDITION.match(choice) for choice in choices]
         true = [choice for choice, condition in zip(choices, conditions)
                 if condition and self.is_true(condition[0], advice.host)]
         plain = [choice for choice, condition in zip(choices, conditions) if not condition and STEP.search(choice)]
-        return true[-1] if true else plain[0] if plain else ""
+        chosen = true[-1] if true else plain[0] if plain else ""
+        return self.read_manual(advice.host) if chosen.endswith(SEE_MANUAL) else chosen
+
+    def read_manual(self, here: int) -> str:
+        """The commands of RECOVERY for her case, in the form of an advice."""
+        with open("man/raftfs.7", encoding="utf-8") as page:
+            section = page.read().split(".Sh RECOVERY\n")[1].split("\n.Sh ")[0]
+        if self.members - self.lost:
+            return "on a remaining node: " + re.findall(r"^\.Dl (.*)", section, re.M)[0]
+        entry = section.split(".It Sy All nodes are lost\n")[1].split("\n.It ")[0]
+        from_backup, from_bucket = entry.split("If only the bucket")
+        commands = re.findall(r"^\.Dl (.*)", from_bucket if self.world.bucket else from_backup, re.M)
+        if not os.path.exists(self.config(self.find_host("one data node", here))):
+            instead = re.findall(r"^\.Ql (--endpoint .*) \.$", entry, re.M)[0] if self.world.bucket else ""
+            commands = [command.replace("--replace", instead) for command in commands]
+        return "on one data node: " + "; then there: ".join(commands)
 
     def steps_of(self, advice: Advice) -> list[tuple[int, str]]:
-        subject = re.match(r"on (host\d),", advice.text)
+        subject = re.match(r"on (host\d)[,:]", advice.text)
         steps: list[tuple[int, str]] = []
         host = self.find_host(subject[1] if subject else None, advice.host)
         for step in STEP.finditer(self.choose(advice)):
@@ -142,24 +167,51 @@ class Owner:
                 words += shlex.split(self.world.roles[host - 1])
         return words
 
-    def restart(self, host: int) -> subprocess.CompletedProcess[str]:
+    def systemctl(self, host: int, verb: str) -> subprocess.CompletedProcess[str]:
         """What systemd does."""
-        script = ('pid=$(cat "${2%/*}/run/supervisor.pid") && kill "$pid" && '
-                  'while grep -qsa raftfs "/proc/$pid/cmdline"; do sleep 0.1; done; '
-                  'exec "$1/raftfs-supervisor" -d -c "$2" >>"${2%/*}/log" 2>&1')
-        return self.call(host, ["sh", "-c", script, "-", self.world.programs, self.config(host)])
+        find = 'pid=$(cat "${2%/*}/run/supervisor.pid") && '
+        stop = find + 'kill "$pid" && while grep -qsa raftfs "/proc/$pid/cmdline"; do sleep 0.1; done'
+        start = 'exec "$1/raftfs-supervisor" -d -c "$2" >>"${2%/*}/log" 2>&1'
+        scripts = {"stop": stop, "start": start, "restart": f"{stop}; {start}",
+                   "reload": find + '"$1/raftfs-supervisor" --reload "$pid"'}
+        return self.call(host, ["sh", "-c", scripts[verb], "-", self.world.programs, self.config(host)])
+
+    def do_by_hand(self, host: int, step: str) -> None:
+        print(f"host{host}: {step}", flush=True)
+        if step.startswith("mount"):
+            place = shlex.split(step)[-1]
+            subprocess.run(["umount", place], check=True)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500M,mode=755", "disk", place], check=True)
+        elif step.startswith("stop"):
+            with open(f"{self.world.dir}/n{host}/run/supervisor.pid", encoding="ascii") as file:
+                if f"(process {int(file.read())})" not in step:
+                    fail(f"this is not the supervisor of host{host}: {step}")
+            self.systemctl(host, "stop").check_returncode()
+        elif step.startswith("free"):
+            os.remove(f"{self.world.dir}/n{step[-1]}/data/ballast")
+        else:
+            away = int(step.split()[1][-1])
+            subprocess.run([self.world.on, str(away), "ip", "link", "set", "eth0", "up"], check=True)
+            self.systemctl(away, "start").check_returncode()
 
     def run(self, host: int, command: str) -> None:
+        if re.fullmatch(BY_HAND, command):
+            self.do_by_hand(host, command)
+            return
         words = self.fill_in(host, command)
         print(f"host{host}# {shlex.join(words)}", flush=True)
         if words[0] == "systemctl":
-            said = self.restart(host)
+            said = self.systemctl(host, words[1])
+        elif words[0] == "raftfs":
+            said = self.raftfs(host, words[1:])
+        elif words[0] == "raftfs-supervisor":
+            said = self.call(host, [f"{self.world.programs}/{words[0]}", *words[1:]])
         else:
-            said = self.raftfs(host, words[1:]) if words[0] == "raftfs" else self.call(host, words)
+            said = self.call(host, words)
         print(said.stdout + said.stderr, end="", flush=True)
         if more := re.search(r"^Nothing was changed\..* add: (.*)", said.stdout, re.M):
             self.run(host, f"{command} {more[1]}")
-        elif said.returncode != 0:
+        elif said.returncode != 0 and words[1] != "status":
             fail(f"host{host} has refused the advice: {command}")
         elif words[1] == "invite":
             self.invitation = re.findall(r"raftfs join .*", said.stdout)[-1]
@@ -197,8 +249,16 @@ class Owner:
                 here = steps[0][0]
             elif steps:
                 self.follow(advice, steps)
+                self.await_effect(advice, steps)
                 here = steps[-1][0]
                 deadline = time.monotonic() + PATIENCE_S
+
+    def await_effect(self, advice: Advice, steps: list[tuple[int, str]]) -> None:
+        """A node finds new room, or its peers, only at its next attempt."""
+        deadline = time.monotonic() + PATIENCE_S
+        while (re.match("free|bring", steps[0][1]) and time.monotonic() < deadline
+               and self.read_status(advice.host) == advice):
+            time.sleep(0.3)
 
     def follow(self, advice: Advice, steps: list[tuple[int, str]]) -> None:
         if (advice, steps[0][1]) in self.followed:
@@ -213,6 +273,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--on", required=True, help="runs a command on a host")
     parser.add_argument("--programs", required=True)
+    parser.add_argument("--path", required=True, help="PATH on the hosts")
     parser.add_argument("--dir", required=True, help="has the folders n1 to n3")
     parser.add_argument("--backups", required=True)
     parser.add_argument("--bucket", help="the options that name it")

@@ -12,7 +12,7 @@ import browser
 URL = "http://127.0.0.1:7103/"
 ORDER = ["healthy", "Capacity[0-9.]+..iB free", "Copies3 of 3", "Last scrub", "Last backupnever", "Throughput",
          "Latency", "Clients[0-9]", "Volumes0", "Quotas1.*1 of 10 files",
-         "Snapshots1.*Historythe last [0-9]+.(s|min), set to 7.d", "Clocks", "Raft"]
+         "Snapshots1.*Windowthe last [0-9]+.(s|min), set to 7.d", "Clocks", "Raft"]
 # The page has three bounds in a legend, and the same three on the cards.
 ONE_BOUND = r"""((all) => all.length === 6 && `${all.slice(0, 3)}` === `${all.slice(3)}`)(
     document.body.innerText.match(/(?<=(n[1-3]|synced) )± [0-9.]+\s.?s/g))"""
