@@ -44,7 +44,7 @@ struct collect_node {
 	struct node_disk_fault disk;
 	char device[NODE_DISK_DEVICE_BYTES];
 	char data_dir[CONFIG_PATH_MAX]; /* "" if it is not to be examined */
-	int64_t timesync_wall_ns; /* wall clock when timesyncd answered */
+	int64_t timesync_wall_ns;	/* wall clock when timesyncd answered */
 
 	/* True if this node was not asked directly: collect_cluster() got its
 	 * status from the only node that was asked. In that case `timesync` has

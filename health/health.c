@@ -166,9 +166,10 @@ static void advise_majority(const struct findings *found,
 		if (collect_raft(node) == NULL || !votes(collect_raft(node)) ||
 		    findings_has_failed_disk(found, name))
 			continue;
-		SAY_MORE(fault->next,
-			 "; if they are lost for good, on %s: %s members rescue",
-			 name, node->reported ? "raftfs" : found->raftfs);
+		SAY_MORE(
+			fault->next,
+			"; if they are lost for good, on %s: %s members rescue",
+			name, node->reported ? "raftfs" : found->raftfs);
 		return;
 	}
 }
@@ -498,6 +499,9 @@ static void summarize_tolerance(const struct findings *found)
 		MIN(found->alive, found->size) - (found->size / 2 + 1);
 	verdict->failures_tolerated -=
 		MIN(found->away, verdict->failures_tolerated);
+	/* "healthy: 2 of 2 nodes" alone would read as a redundant cluster. */
+	if (found->size == 2)
+		SAY_MORE(verdict->topics[VERDICT_HEALTH], "; no node may fail");
 	if (found->size <= 2)
 		tell(verdict, VERDICT_COPIES, "; ",
 		     "no failure is tolerated: add %s with \"%s %s%s\"",
@@ -647,8 +651,8 @@ void health_check_bare_host(const char *path, struct verdict *verdict)
 	    path);
 	SAY(verdict->line, "%s", fault->fault);
 	SAY(fault->next, "for a new cluster: raftfs init; to join one, on a "
-			 "node: raftfs invite; if this host was a node, "
-			 RECOVERY_SEE_MANUAL);
+			 "node: raftfs invite; if this host was a "
+			 "node, " RECOVERY_SEE_MANUAL);
 }
 
 /* --- all together --- */

@@ -60,9 +60,8 @@ void recovery_advise_disk(const struct findings *found,
 {
 	const char *name = fault->node;
 	/* A node without raftd cannot see whether the others have a leader. */
-	const bool has_majority =
-		found->size > 2 &&
-		(found->leader != NULL || found->newest == NULL);
+	const bool has_majority = found->size > 2 && (found->leader != NULL ||
+						      found->newest == NULL);
 	char *word = quote_name(dir);
 
 	if (supervisor == NULL)
@@ -92,7 +91,8 @@ void recovery_advise_empty_host(const struct findings *found,
 	const struct collect_node *node = &found->nodes->node[0];
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const char *first = NULL;
-	uint32_t keeper_count = 0; /* peers that have shown that they have logs */
+	uint32_t keeper_count =
+		0; /* peers that have shown that they have logs */
 
 	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++) {
 		const DistributedFs__RaftPeer *peer = raft->peers[i];

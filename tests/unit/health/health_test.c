@@ -198,6 +198,8 @@ static void few_voters_tolerate_no_failure(void **state)
 	assert_int_equal(verdict.failures_tolerated, 0);
 	assert_non_null(strstr(verdict.line, "; no failure is tolerated: add a "
 					     "node with \"raftfs invite\""));
+	assert_non_null(
+		strstr(verdict.topics[VERDICT_HEALTH], "; no node may fail"));
 	health_check(&s.nodes, "-d run", &verdict);
 	assert_non_null(strstr(verdict.line, "raftfs cluster add --dir run"));
 
@@ -237,7 +239,7 @@ static void a_node_that_is_out_says_so_and_nothing_else(void **state)
 		strstr(verdict.faults[0].next,
 		       "on a member: raftfs members add n1 --config FILE"));
 	assert_non_null(strstr(verdict.faults[0].next,
-			       "on n1: raftfs join --replace --name n1"));
+			       "on another node: raftfs status"));
 }
 
 static void a_node_that_lost_its_log_is_not_counted(void **state)
@@ -283,7 +285,8 @@ static void founders_that_wait_are_told_once(void **state)
 	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
 	assert_int_equal(verdict.fault_count, 3);
-	assert_non_null(strstr(verdict.faults[1].fault, "waits for n3"));
+	assert_non_null(strstr(verdict.faults[0].fault, "waits for n3"));
+	assert_true(verdict.faults[1].is_consequence);
 	assert_string_equal(verdict.faults[2].fault, "n3: does not run");
 }
 
@@ -349,8 +352,8 @@ static void a_clock_in_holdover_names_the_likely_cause(void **state)
 	s.clocks[0].quality = (char *)"HOLDOVER";
 	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.faults[1].code, FAULT_CLOCK_HOLDOVER);
-	assert_non_null(
-		strstr(verdict.faults[1].next, "NODE_DOWN of n3 first"));
+	assert_ptr_equal(verdict_cause(&verdict, &verdict.faults[1]),
+			 &verdict.faults[0]);
 }
 
 static size_t count_holdovers(const struct scene *s)
@@ -634,11 +637,11 @@ static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
 	s.rafts[2].disk_full = true;
 	health_check(&s.nodes, "-d run", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
-	assert_int_equal(verdict.fault_count, 3);
-	assert_non_null(strstr(verdict.faults[0].fault, "storaged is held"));
+	assert_int_equal(verdict.fault_count, 4);
 	assert_non_null(strstr(verdict.faults[0].fault, "signal 6"));
-	assert_non_null(strstr(verdict.faults[1].fault, "n3: disk full"));
-	assert_non_null(strstr(verdict.faults[2].fault, "n2: clock UNSYNCED"));
+	assert_non_null(strstr(verdict.faults[1].fault, "storaged is held"));
+	assert_non_null(strstr(verdict.faults[2].fault, "n3: disk full"));
+	assert_non_null(strstr(verdict.faults[3].fault, "n2: clock UNSYNCED"));
 	assert_non_null(strstr(verdict.line, "clock UNSYNCED"));
 }
 
@@ -709,7 +712,7 @@ static void one_node_tells_what_the_others_report(void **state)
 	s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
 	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.exit, CLI_FAILED);
-	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.fault_count, 2);
 	assert_non_null(strstr(verdict.faults[0].fault, "n3: storaged"));
 	/* It runs, but does not answer. */
 	s.child[2][2].state = (char *)"ready";
@@ -925,8 +928,143 @@ static void a_founder_without_its_log_is_not_told_to_start(void **state)
 	assert_true(advises(&s, "systemctl start"));
 	s.nodes.node[0].lacks_log = true;
 	assert_false(advises(&s, "systemctl start"));
-	assert_true(advises(&s, "raftfs join --replace --name n1"));
-	assert_true(advises(&s, "raftfs objects recover --replace"));
+	assert_true(advises(&s, "on another node: raftfs status"));
+	assert_true(advises(&s, "if all nodes are lost, see RECOVERY"));
+}
+
+/* Returns the faults that are no consequences, as "CODE node, CODE node". */
+static const char *causes_of(const struct scene *s)
+{
+	static char text[512];
+	struct verdict verdict;
+	size_t used = 0;
+
+	health_check(&s->nodes, "", &verdict);
+	text[0] = '\0';
+	for (size_t i = 0; i < verdict.fault_count; i++) {
+		const struct verdict_fault *fault = &verdict.faults[i];
+
+		assert_int_equal(fault->is_consequence, fault->next[0] == '\0');
+		assert_null(strstr(fault->next, "kill"));
+		assert_false(verdict_cause(&verdict, fault)->is_consequence);
+		if (!fault->is_consequence)
+			used += (size_t)snprintf(text + used,
+						 sizeof(text) - used, "%s%s %s",
+						 used > 0 ? ", " : "",
+						 faults_kind(fault->code)->name,
+						 fault->node);
+	}
+	return text;
+}
+
+static DistributedFs__DiskFailure dead_disk(void)
+{
+	DistributedFs__DiskFailure disk = DISTRIBUTED_FS__DISK_FAILURE__INIT;
+
+	disk.dir = (char *)"/srv/raft fs";
+	disk.device = (char *)"/dev/sdb1";
+	disk.reason = (char *)"Input/output error";
+	return disk;
+}
+
+static void a_failed_disk_is_the_one_cause(void **state)
+{
+	(void)state;
+	DistributedFs__DiskFailure disk = dead_disk();
+	struct verdict verdict;
+	struct scene s;
+
+	draw_reported(&s);
+	s.supervisors[2].disk_failure = &disk;
+	assert_string_equal(causes_of(&s), "DISK_FAILED n3");
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.faults[0].fault,
+			    "n3: the disk of /srv/raft fs (/dev/sdb1) has "
+			    "failed: Input/output error");
+	assert_string_equal(verdict.faults[0].next,
+			    "on n3: systemctl stop raftfs; then mount a new "
+			    "disk at '/srv/raft fs'; then on n1: raftfs "
+			    "invite; then on n3: raftfs join --replace --name "
+			    "n3 HOST TOKEN");
+	assert_int_equal(verdict.failures_tolerated, 0);
+
+	s.child[2][1].state = (char *)"held";
+	s.nodes.node[2].raft = NULL;
+	s.stores[2].attached = false;
+	s.stores[2].failed_syncs = 1;
+	s.clocks[2].quality = (char *)"UNSYNCED";
+	assert_string_equal(causes_of(&s), "DISK_FAILED n3");
+
+	/* Only the datagrams of its supervisor still arrive. */
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.peer[0][1].connected = false;
+	assert_string_equal(causes_of(&s), "NODE_DOWN n3");
+	s.peer[0][1].disk_notice = &s.supervisors[2];
+	assert_string_equal(causes_of(&s), "DISK_FAILED n3");
+	disk.is_full = true;
+	assert_string_equal(causes_of(&s), "DISK_FULL n3");
+}
+
+static void without_a_majority_the_failed_disk_is_kept(void **state)
+{
+	(void)state;
+	DistributedFs__DiskFailure disk = dead_disk();
+	struct scene s;
+
+	draw_reported(&s);
+	remove_node(&s, 1, RFS_ERR_CLOSED);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.peer[0][0].connected = s.peer[0][1].connected = false;
+	s.supervisors[2].disk_failure = &disk;
+	s.peer[0][1].disk_notice = &s.supervisors[2];
+	s.clocks[0].quality = (char *)"HOLDOVER";
+	assert_string_equal(causes_of(&s),
+			    "DISK_FAILED n3, NO_QUORUM , NODE_DOWN n2");
+	assert_true(advises(&s, "keep the old one"));
+	assert_true(advises(&s, "on n1: raftfs members rescue"));
+	assert_false(advises(&s, "join --replace"));
+}
+
+static void a_dying_daemon_stays_one_cause(void **state)
+{
+	(void)state;
+	static const char *const states[] = {"ready", "backoff", "starting",
+					     "held"};
+	struct scene s;
+
+	draw_reported(&s);
+	s.child[2][1].unstable_failures = 3;
+	s.stores[2].attached = false;
+	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++) {
+		s.child[2][1].state = (char *)states[i];
+		assert_string_equal(causes_of(&s), "DAEMON_UNSTABLE n3");
+	}
+	s.child[2][1].unstable_failures = 0;
+	assert_string_equal(causes_of(&s), "DAEMON_UNSTABLE n3");
+	assert_true(advises(&s, "then: systemctl reload raftfs"));
+	s.supervisors[2].is_standalone = true;
+	s.supervisors[2].pid = 1865;
+	assert_true(advises(&s, "then: raftfs-supervisor --reload 1865"));
+}
+
+static void a_fault_with_its_own_repair_is_no_consequence(void **state)
+{
+	(void)state;
+	struct scene s;
+
+	/* A disk at its reserve does not explain a crash. */
+	draw_reported(&s);
+	s.stores[2].disk_full = true;
+	s.child[2][2].unstable_failures = 3;
+	assert_string_equal(causes_of(&s), "DAEMON_UNSTABLE n3, DISK_FULL n3");
+	s.stores[2].lacks_blocks = true;
+	assert_string_equal(causes_of(&s), "DISK_FULL n3");
+
+	/* Nor does a lost node explain a lost reference. */
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.clocks[0].quality = s.clocks[0].utc_quality = (char *)"HOLDOVER";
+	assert_string_equal(causes_of(&s), "NODE_DOWN n3, CLOCK_HOLDOVER n1");
 }
 
 static void a_refusal_of_another_release_is_still_a_fault(void **state)
@@ -960,7 +1098,7 @@ static void more_faults_than_fit_are_counted(void **state)
 	struct scene s;
 
 	draw(&s);
-	/* Each node 3 children and a clock; the same node nine times. */
+	/* Two faults for each of 3 children, and a clock; nine such nodes. */
 	for (size_t i = 0; i < 3; i++)
 		for (size_t c = 0; c < 3; c++)
 			s.child[i][c].state = (char *)"held";
@@ -972,7 +1110,7 @@ static void more_faults_than_fit_are_counted(void **state)
 	s.clocks[2].quality = (char *)"UNSYNCED";
 	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, VERDICT_FAULTS_MAX);
-	assert_int_equal(verdict.faults_dropped, 4);
+	assert_int_equal(verdict.faults_dropped, 31);
 }
 
 static void an_upgrade_under_way_is_told_and_is_no_fault(void **state)
@@ -1735,6 +1873,10 @@ int main(void)
 		cmocka_unit_test(
 			a_node_without_evidence_of_its_data_is_not_healthy),
 		cmocka_unit_test(a_healthy_cluster_takes_one_line),
+		cmocka_unit_test(a_failed_disk_is_the_one_cause),
+		cmocka_unit_test(without_a_majority_the_failed_disk_is_kept),
+		cmocka_unit_test(a_dying_daemon_stays_one_cause),
+		cmocka_unit_test(a_fault_with_its_own_repair_is_no_consequence),
 		cmocka_unit_test(the_store_and_its_faults_are_shown),
 		cmocka_unit_test(objectd_counts_only_while_the_store_is_used),
 		cmocka_unit_test(
