@@ -24,6 +24,22 @@ static bool is_lack_of_room(int error)
 	return error == ENOSPC || error == EDQUOT;
 }
 
+/* After an error, ext4 may refuse writes without marking the mount read-only.
+ * Opening a file for writing shows that, and changes nothing. */
+static int open_for_writing(const char *dir, const char *name)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
+	const int fd =
+		open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return is_failure(errno) ? errno : 0;
+	close(fd);
+	return 0;
+}
+
 /* After a shutdown, ext4 still answers access(2) and stat(2) from its cache,
  * but refuses getxattr(2). */
 static int ask(const char *dir)
@@ -32,7 +48,10 @@ static int ask(const char *dir)
 		return errno;
 	if (getxattr(dir, "user.raftfs", NULL, 0) < 0 && is_failure(errno))
 		return errno;
-	return 0;
+	/* One of them is in data_dir, the other in raftd's folder. */
+	const int error = open_for_writing(dir, "raftd.lock");
+
+	return error != 0 ? error : open_for_writing(dir, "hardstate");
 }
 
 static int try_write(const char *dir)
