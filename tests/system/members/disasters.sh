@@ -12,8 +12,7 @@
 #	bucket       three nodes that keep all, and a bucket; see tests/real/objects/advice_test.sh
 # Disasters:
 #	lost         the victim loses power and its network, and comes back with its disks
-#	dead         its disk fails while it runs: ext4 shuts down
-#	read-only    the same, but ext4 finds an error and becomes read-only
+#	dead         the device of its data_dir dies while it runs, and ext4 becomes read-only
 #	full         another program fills its disk
 #	daemon       its storaged is killed until it is held
 #	empty        the victim boots with a new disk for its file data
@@ -31,7 +30,7 @@
 # The hosts have only the programs of the Essential packages, and of those that ours depend on.
 # PROGRAMS=DIR runs another build.
 
-: "${DISASTERS:=lost dead read-only full daemon empty ssd reinstalled rekeyed majority given-up all-old all-new}"
+: "${DISASTERS:=lost dead full daemon empty ssd reinstalled rekeyed majority given-up all-old all-new}"
 : "${VICTIMS:=1 2 3}" "${PROGRAMS:=$B}"
 DATA_MIB=80
 RESCUE_SILENCE_S=10 # of raftd/rescue.h: nobody decides faster that two hosts are lost for good
@@ -55,18 +54,21 @@ fit_disk() { # directory MiB
 	mkdir -p "$1" && mount -t tmpfs -o "size=$2M,mode=755" disk "$1"
 }
 
-fit_ext4() { # directory
+sickdisk() { "$B/tests/system/programs/sickdisk" "$W/$layout-$victim.image" "$@"; } # verb...
+
+fit_sick_disk() { # directory
+	local image=$W/$layout-$victim.image
 	! mountpoint -q "$1" || umount -l "$1" || return
-	mkdir -p "$1" && truncate -s 700M "$W/image" && PATH=$PATH:/usr/sbin mkfs.ext4 -q -m 0 "$W/image" &&
-		mount -o loop,errors=remount-ro "$W/image" "$1" && rm "$W/image"
+	mkdir -p "$1" && truncate -s 700M "$image" && PATH=$PATH:/usr/sbin mkfs.ext4 -q -b 4096 -m 0 "$image" &&
+		sickdisk mount "$1" errors=remount-ro,noinit_itable && mounts+=("$1")
 }
 
-has_real_disk() { [[ $1 = "$victim" && ($disaster = dead || $disaster = read-only) ]]; } # N
+has_real_disk() { [ "$disaster$1" = "dead$victim" ]; } # N
 
 # A witness needs 112 MiB, and one that was given up also keeps its old log.
 fit_ssd() { # N
 	local mib=500
-	! has_real_disk "$1" || { fit_ext4 "$W/n$1/data"; return; }
+	! has_real_disk "$1" || { fit_sick_disk "$W/n$1/data"; return; }
 	! is_witness "$1" || mib=$([ "$disaster" = given-up ] && echo 180 || echo 130)
 	fit_disk "$W/n$1/data" "$mib"
 }
@@ -145,11 +147,6 @@ found_cluster() {
 		wait_until 20 has_checkpoint && wait_until 30 at 1 status
 }
 
-# EXT4_IOC_SHUTDOWN, without a flush of the journal.
-shut_down() { # directory
-	python3 -c 'import fcntl, os, sys; fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587d, (2).to_bytes(4, sys.byteorder))' "$1"
-}
-
 is_held() { # N daemon: or else it is killed
 	at "$1" status | grep -q "$2 is held" && return
 	supervisor_pid[$1]=$(cat "$W/n$1/run/supervisor.pid")
@@ -166,11 +163,8 @@ strike() {
 	lost=("$victim") members=(1 2 3)
 	case $disaster in
 	lost) lost=() && in_node "$victim" ip link set eth0 down && power_off "$victim" && write_elsewhere ;;
-	dead) device=$(findmnt -no SOURCE "$data") && shut_down "$data" && write_elsewhere ;;
-	read-only)
-		device=$(findmnt -no SOURCE "$data") && echo test >"/sys/fs/ext4/${device##*/}/trigger_fs_error" && write_elsewhere
-		;;
-	full) lost=() && ! cat /dev/zero >"$data/ballast" && write_elsewhere ;;
+	dead) device=$(findmnt -no SOURCE "$data") && sickdisk die && write_elsewhere ;;
+	full) lost=() && mountpoint -q "$data" && ! head -c 600M /dev/zero >"$data/ballast" && write_elsewhere ;;
 	daemon) lost=() && wait_until 30 is_held "$victim" storaged ;;
 	empty)
 		power_off "$victim" || return
@@ -234,7 +228,7 @@ is_told() {
 	others=$(seq 3 | grep -vx "$victim")
 	case $disaster in
 	lost | reinstalled) shows "$others" "NODE_DOWN $node" ;;
-	dead | read-only)
+	dead)
 		shows "1 2 3" "DISK_FAILED $node" && for_each names_disk 1 2 3 && wait_until 20 has_no_room_on_page "$left"
 		;;
 	full) shows "1 2 3" "DISK_FULL $node" ;;
@@ -290,8 +284,8 @@ has_working_backup() {
 
 try_disaster() { # layout disaster victim
 	local layout=$1 disaster=$2 victim=$3 lost members device status story=$W/$1-$2-$3.txt
-	if has_real_disk "$victim" && [ ! -c /dev/loop-control ]; then
-		skip "$layout, $disaster, host$victim" "no loop devices"
+	if has_real_disk "$victim" && [[ ! -c /dev/loop-control || ! -c /dev/fuse ]]; then
+		skip "$layout, $disaster, host$victim" "no loop devices, or no FUSE"
 		return
 	fi
 	found_cluster >"$story" 2>&1 && {
