@@ -106,6 +106,21 @@ static void add_refused(struct findings *found, const struct collect_node *node,
 		SAY(fault->next, "on %s: raftfs status", peer);
 }
 
+/* A node with an empty disk knows only the nodes of its raftfs.conf. It refuses
+ * the others as strangers, so they do not learn that it has lost its log. */
+static const struct collect_node *find_best_informed(const struct findings *found,
+						     const char *peer)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__RaftPeer *refused = refusal(node, peer);
+
+		if (refused != NULL && fault_of(refused) == FAULT_LOG_MISSING)
+			return node;
+	}
+	return &found->nodes->node[0];
+}
+
 /* --- nodes that report nothing --- */
 
 static bool reaches(const struct collect_node *node, const char *peer)
@@ -194,8 +209,11 @@ void checks_peers(struct findings *found, const struct collect_node *node)
 
 		if (other == NULL && peer->connected)
 			continue; /* its version sends no reports */
+		const struct collect_node *teller =
+			find_best_informed(found, peer->name);
+
 		if (peer->refused[0] != '\0')
-			add_refused(found, node, peer);
+			add_refused(found, teller, refusal(teller, peer->name));
 		else if (other == NULL || other->supervisor == NULL)
 			add_unreachable(found, node, peer->name);
 	}

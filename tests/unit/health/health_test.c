@@ -948,11 +948,10 @@ static const char *causes_of(const struct scene *s)
 		assert_null(strstr(fault->next, "kill"));
 		assert_false(verdict_cause(&verdict, fault)->is_consequence);
 		if (!fault->is_consequence)
-			used += (size_t)snprintf(text + used,
-						 sizeof(text) - used, "%s%s %s",
-						 used > 0 ? ", " : "",
-						 faults_kind(fault->code)->name,
-						 fault->node);
+			used += (size_t)snprintf(
+				text + used, sizeof(text) - used, "%s%s %s",
+				used > 0 ? ", " : "",
+				faults_kind(fault->code)->name, fault->node);
 	}
 	return text;
 }
