@@ -254,8 +254,9 @@ static void add_full_witness(struct findings *found, const char *name)
 	fault->effect = "it cannot take a copy of new data while a data node "
 			"is away";
 	SAY(fault->next,
-	    "%s drops its data once all data nodes have it; if it stays full, "
-	    "free other space there, or enlarge its disk",
+	    "free space on %s outside raftfs, or enlarge its disk; it drops "
+	    "its "
+	    "data once all data nodes have it",
 	    name);
 }
 

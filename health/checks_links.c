@@ -108,8 +108,8 @@ static void add_refused(struct findings *found, const struct collect_node *node,
 
 /* A node with an empty disk knows only the nodes of its raftfs.conf. It refuses
  * the others as strangers, so they do not learn that it has lost its log. */
-static const struct collect_node *find_best_informed(const struct findings *found,
-						     const char *peer)
+static const struct collect_node *
+find_best_informed(const struct findings *found, const char *peer)
 {
 	for (size_t i = 0; i < found->nodes->count; i++) {
 		const struct collect_node *node = &found->nodes->node[i];

@@ -104,13 +104,15 @@ void recovery_advise_empty_host(const struct findings *found,
 			first = peer->name;
 	}
 	begin_choice_of_loss(fault, collect_name(node));
-	if (first == NULL)
-		SAY_MORE(fault->next, "on another node: raftfs status; if all "
-				      "nodes are lost, " RECOVERY_SEE_MANUAL);
-	else if (keeper_count > (raft->n_peers + 1) / 2)
+	if (first == NULL) {
+		advise_join(fault, "another node", collect_name(node));
+		SAY_MORE(fault->next,
+			 "; if a majority is lost, " RECOVERY_SEE_MANUAL);
+	} else if (keeper_count > (raft->n_peers + 1) / 2) {
 		advise_join(fault, first, collect_name(node));
-	else
+	} else {
 		SAY_MORE(fault->next, "on %s: raftfs status", first);
+	}
 }
 
 bool recovery_advise_if_given_up(const struct findings *found,

@@ -29,8 +29,7 @@ void recovery_advise_disk(const struct findings *found,
 			  const char *dir);
 
 /* Adds advice for the case that `raftfs status` runs on a node without a Raft
- * log. Unless a majority has refused that node, it cannot know how many others
- * are left, so the advice leads to a node that knows. */
+ * log. Such a node knows of the others only if they refuse it. */
 void recovery_advise_empty_host(const struct findings *found,
 				struct verdict_fault *fault);
 

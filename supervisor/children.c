@@ -244,7 +244,7 @@ static void on_exited(struct ev_loop *loop, ev_io *watcher, int events)
 	/* A mapped file of a failed disk gives SIGBUS. */
 	if (has_failed &&
 	    (info.si_code == CLD_EXITED || info.si_status == SIGBUS))
-		disks_test(&child->supervisor->disks);
+		disk_watch_test(&child->supervisor->disks);
 	forget_process(child);
 	children_step(child, SUPERVISE_EV_EXIT);
 	if (child->life.state == SUPERVISE_DOWN)

@@ -63,7 +63,7 @@ void supervisor_describe(struct supervisor *supervisor,
 	status->node = supervisor->config.self;
 	status->pid = getpid();
 	status->is_standalone = !crashes_has_unit();
-	disks_fill(&supervisor->disks, status);
+	disk_watch_fill(&supervisor->disks, status);
 }
 
 enum rfs_err supervisor_answer(void *ctx,

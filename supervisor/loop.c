@@ -68,7 +68,7 @@ static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	exits_watch_memory();
-	disks_look(&supervisor->disks);
+	disk_watch_look(&supervisor->disks);
 	tell_of_disk(supervisor);
 	handouts_vmclock(supervisor);
 	members_check_endpoint(supervisor);
@@ -252,7 +252,7 @@ static void watch(struct supervisor *supervisor)
 	watch_signal(supervisor, &supervisor->terminated, on_stop, SIGTERM);
 	watch_signal(supervisor, &supervisor->interrupted, on_stop, SIGINT);
 	reload_watch(supervisor);
-	disks_init(&supervisor->disks, supervisor->loop, &supervisor->config,
+	disk_watch_init(&supervisor->disks, supervisor->loop, &supervisor->config,
 		   on_disk_changed, supervisor);
 	if (getpid() == 1)
 		watch_signal(supervisor, &supervisor->child_died, on_child_died,

@@ -15,7 +15,7 @@
 #include "supervisor/core/order.h"
 #include "supervisor/core/running.h"
 #include "supervisor/core/supervise.h"
-#include "supervisor/disks.h"
+#include "supervisor/disk_watch.h"
 #include "supervisor/endpoint.h"
 #include "supervisor/exits.h"
 #include "supervisor/notify.h"
@@ -89,7 +89,7 @@ struct supervisor {
 	struct page_slot shift;
 	uint64_t link_generation;
 	struct cgroups cgroups;
-	struct disks disks;
+	struct disk_watch disks;
 	struct control_server *control;
 	int notify_fd;
 	char notify_path[CONFIG_PATH_MAX + 16];

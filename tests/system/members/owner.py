@@ -109,7 +109,7 @@ class Owner:
             "if this host was a node": here in self.members,
             "to join one": has_cluster and here not in self.members,
             "if they are lost for good": not has_majority,
-            "if all nodes are lost": not has_cluster,
+            "if a majority is lost": not has_majority,
             "if all disks are gone": not has_cluster,
             "for a new, mounted disk": True,
         }

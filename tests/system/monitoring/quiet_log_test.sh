@@ -17,7 +17,7 @@ is_quiet() {
 	for n in 1 2 3; do
 		tail -n +$((${seen[n]:-0} + 1)) "$W/n$n/log" 2>/dev/null | grep -aE ' (warn|error): ' |
 			grep -avE "$NOT_OF_THE_WORK" | sed 's/^/# /' | grep . && status=1
-		seen[n]=$(cat "$W/n$n/log" 2>/dev/null | wc -l)
+		seen[n]=$(grep -acs '' "$W/n$n/log")
 	done
 	return $status
 }

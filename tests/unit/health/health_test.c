@@ -239,7 +239,7 @@ static void a_node_that_is_out_says_so_and_nothing_else(void **state)
 		strstr(verdict.faults[0].next,
 		       "on a member: raftfs members add n1 --config FILE"));
 	assert_non_null(strstr(verdict.faults[0].next,
-			       "on another node: raftfs status"));
+			       "on n1: raftfs join --replace --name n1"));
 }
 
 static void a_node_that_lost_its_log_is_not_counted(void **state)
@@ -928,8 +928,8 @@ static void a_founder_without_its_log_is_not_told_to_start(void **state)
 	assert_true(advises(&s, "systemctl start"));
 	s.nodes.node[0].lacks_log = true;
 	assert_false(advises(&s, "systemctl start"));
-	assert_true(advises(&s, "on another node: raftfs status"));
-	assert_true(advises(&s, "if all nodes are lost, see RECOVERY"));
+	assert_true(advises(&s, "raftfs join --replace --name n1"));
+	assert_true(advises(&s, "if a majority is lost, see RECOVERY"));
 }
 
 /* Returns the faults that are no consequences, as "CODE node, CODE node". */

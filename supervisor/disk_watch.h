@@ -1,7 +1,7 @@
 /* Watches the disk of data_dir. raftd and storaged die with that disk, so only
  * the supervisor can name it as the cause. */
-#ifndef RAFTFS_SUPERVISOR_DISKS_H
-#define RAFTFS_SUPERVISOR_DISKS_H
+#ifndef RAFTFS_SUPERVISOR_DISK_WATCH_H
+#define RAFTFS_SUPERVISOR_DISK_WATCH_H
 
 #include <ev.h>
 #include <sys/types.h>
@@ -9,7 +9,7 @@
 #include "common/config/node_disk.h"
 #include "proto/control.pb-c.h"
 
-struct disks {
+struct disk_watch {
 	struct node_disk_fault fault;
 	char device[NODE_DISK_DEVICE_BYTES];	   /* of fault.dir */
 	char chunk_device[NODE_DISK_DEVICE_BYTES]; /* as at the start; or "" */
@@ -25,17 +25,18 @@ struct disks {
 	const struct config *config;
 };
 
-void disks_init(struct disks *disks, struct ev_loop *loop,
-		const struct config *config, void (*changed)(void *ctx),
-		void *ctx);
+void disk_watch_init(struct disk_watch *watch, struct ev_loop *loop,
+		     const struct config *config, void (*changed)(void *ctx),
+		     void *ctx);
 
 /* Call it every few seconds. It writes nothing to a disk without a fault. */
-void disks_look(struct disks *disks);
+void disk_watch_look(struct disk_watch *watch);
 
 /* Begins a test with a write, as after a daemon has failed. */
-void disks_test(struct disks *disks);
+void disk_watch_test(struct disk_watch *watch);
 
-/* Sets the fields about disks. They point into `disks`. */
-void disks_fill(struct disks *disks, DistributedFs__SupervisorStatus *status);
+/* Sets the fields about disks. They point into `watch`. */
+void disk_watch_fill(struct disk_watch *watch,
+		     DistributedFs__SupervisorStatus *status);
 
 #endif

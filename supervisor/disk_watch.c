@@ -1,5 +1,5 @@
 /* Any test can begin a fault of the disk, but only a write can end it. */
-#include "supervisor/disks.h"
+#include "supervisor/disk_watch.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -12,50 +12,50 @@
 
 _Static_assert(sizeof(struct node_disk_fault) <= PIPE_BUF, "one write");
 
-void disks_init(struct disks *disks, struct ev_loop *loop,
-		const struct config *config, void (*changed)(void *ctx),
-		void *ctx)
+void disk_watch_init(struct disk_watch *watch, struct ev_loop *loop,
+		     const struct config *config, void (*changed)(void *ctx),
+		     void *ctx)
 {
-	*disks = (struct disks){
+	*watch = (struct disk_watch){
 		.loop = loop, .config = config, .changed = changed, .ctx = ctx};
 	/* A bare mount point would name the wrong device. */
 	if (config->chunk_dir[0] != '\0' &&
 	    chunk_label_dir_has(config->chunk_dir, CHUNK_LABEL_FILE))
-		node_disk_device(config->chunk_dir, disks->chunk_device);
+		node_disk_device(config->chunk_dir, watch->chunk_device);
 }
 
-static void take_result(struct disks *disks,
+static void take_result(struct disk_watch *watch,
 			const struct node_disk_fault *fault)
 {
-	if (fault->error == disks->fault.error)
+	if (fault->error == watch->fault.error)
 		return;
 	if (fault->error == 0) {
 		log_notice("the disk of %s takes writes again",
-			   disks->fault.dir);
+			   watch->fault.dir);
 	} else {
-		node_disk_device(fault->dir, disks->device);
+		node_disk_device(fault->dir, watch->device);
 		log_error("the disk of %s (%s) takes no writes: %s", fault->dir,
-			  disks->device, strerror(fault->error));
+			  watch->device, strerror(fault->error));
 	}
-	disks->fault = *fault;
-	disks->changed(disks->ctx);
+	watch->fault = *fault;
+	watch->changed(watch->ctx);
 }
 
 static void on_tested(struct ev_loop *loop, ev_io *watcher, int events)
 {
-	struct disks *disks = watcher->data;
+	struct disk_watch *watch = watcher->data;
 	struct node_disk_fault fault;
 
 	(void)events;
 	if (read(watcher->fd, &fault, sizeof(fault)) == sizeof(fault)) {
-		take_result(disks, &fault);
+		take_result(watch, &fault);
 		return;
 	}
 	/* The end of the pipe shows that the tester is exiting. */
 	ev_io_stop(loop, watcher);
 	close(watcher->fd);
-	(void)waitpid(disks->tester_pid, NULL, 0);
-	disks->tester_pid = 0;
+	(void)waitpid(watch->tester_pid, NULL, 0);
+	watch->tester_pid = 0;
 }
 
 /* A tester that hangs must not keep the supervisor's locks and sockets. */
@@ -69,50 +69,51 @@ static void on_tested(struct ev_loop *loop, ev_io *watcher, int events)
 	_exit(write(STDOUT_FILENO, &fault, sizeof(fault)) < 0);
 }
 
-void disks_test(struct disks *disks)
+void disk_watch_test(struct disk_watch *watch)
 {
 	int ends[2];
 
-	if (disks->tester_pid != 0 || pipe2(ends, O_CLOEXEC) != 0)
+	if (watch->tester_pid != 0 || pipe2(ends, O_CLOEXEC) != 0)
 		return;
 	const pid_t pid = fork();
 
 	if (pid == 0)
-		run_tester(disks->config->data_dir, ends[1]);
+		run_tester(watch->config->data_dir, ends[1]);
 	close(ends[1]);
 	if (pid < 0) {
 		close(ends[0]);
 		return;
 	}
-	disks->tester_pid = pid;
-	ev_io_init(&disks->tested, on_tested, ends[0], EV_READ);
-	disks->tested.data = disks;
-	ev_io_start(disks->loop, &disks->tested);
+	watch->tester_pid = pid;
+	ev_io_init(&watch->tested, on_tested, ends[0], EV_READ);
+	watch->tested.data = watch;
+	ev_io_start(watch->loop, &watch->tested);
 }
 
-void disks_look(struct disks *disks)
+void disk_watch_look(struct disk_watch *watch)
 {
 	struct node_disk_fault fault;
 
-	if (disks->fault.error != 0) {
-		disks_test(disks);
+	if (watch->fault.error != 0) {
+		disk_watch_test(watch);
 		return;
 	}
-	node_disk_ask(disks->config->data_dir, &fault);
-	take_result(disks, &fault);
+	node_disk_ask(watch->config->data_dir, &fault);
+	take_result(watch, &fault);
 }
 
-void disks_fill(struct disks *disks, DistributedFs__SupervisorStatus *status)
+void disk_watch_fill(struct disk_watch *watch,
+		     DistributedFs__SupervisorStatus *status)
 {
-	DistributedFs__DiskFailure *reply = &disks->reply;
+	DistributedFs__DiskFailure *reply = &watch->reply;
 
-	status->chunk_device = disks->chunk_device;
-	if (disks->fault.error == 0)
+	status->chunk_device = watch->chunk_device;
+	if (watch->fault.error == 0)
 		return;
 	distributed_fs__disk_failure__init(reply);
-	reply->dir = disks->fault.dir;
-	reply->device = disks->device;
-	reply->reason = strerror(disks->fault.error);
-	reply->is_full = node_disk_is_full(&disks->fault);
+	reply->dir = watch->fault.dir;
+	reply->device = watch->device;
+	reply->reason = strerror(watch->fault.error);
+	reply->is_full = node_disk_is_full(&watch->fault);
 	status->disk_failure = reply;
 }
