@@ -12,6 +12,7 @@
 #include "common/units.h"
 
 #define SUFFIX_BYTES 9 /* "-1a2b3c4d" */
+#define NO_PERIOD    INT64_MAX
 
 static uint32_t *keep_of(DistributedFs__Schedules *plan,
 			 enum schedule_kind kind)
@@ -25,61 +26,95 @@ static uint32_t *keep_of(DistributedFs__Schedules *plan,
 
 /* --- names --- */
 
-static void write_suffix(const char *name, size_t bytes, char *suffix)
+/* Samba's shadow_copy2 takes a single form of date. The first form is that of
+ * contrib/samba/smb.conf. Releases before it gave snapshots the second. */
+static const char *const date_forms[] = {"%Y-%m-%d-%H%M%S", "%Y-%m-%dT%HZ"};
+#define DATE_FORMS (sizeof(date_forms) / sizeof(date_forms[0]))
+
+static void write_name(enum schedule_kind kind, time_t start_sec, size_t form,
+		       char name[SNAPSHOT_SCHEDULE_NAME_BYTES])
 {
-	snprintf(suffix, SUFFIX_BYTES + 1, "-%08x",
-		 crc32_gzip_refl(0, (const uint8_t *)name, bytes));
+	char date[32];
+	struct tm tm;
+
+	CHECK(gmtime_r(&start_sec, &tm) != NULL);
+	strftime(date, sizeof(date), date_forms[form], &tm);
+	const int bytes = snprintf(name, SNAPSHOT_SCHEDULE_NAME_BYTES, "%s-%s",
+				   schedule_kind_name(kind), date);
+
+	snprintf(name + bytes, SUFFIX_BYTES + 1, "-%08x",
+		 crc32_gzip_refl(0, (const uint8_t *)name, (uint64_t)bytes));
 }
 
 void snapshot_schedule_name(enum schedule_kind kind, int64_t time_ns,
 			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES])
 {
-	const time_t start_sec =
-		schedule_period_start(kind, time_ns / NS_PER_SEC);
-	char date[32];
-	struct tm tm;
-
-	CHECK(gmtime_r(&start_sec, &tm) != NULL);
-	strftime(date, sizeof(date), "%Y-%m-%dT%HZ", &tm);
-	snprintf(name, SNAPSHOT_SCHEDULE_NAME_BYTES, "%s-%s",
-		 schedule_kind_name(kind), date);
-	write_suffix(name, strlen(name), name + strlen(name));
+	write_name(kind, schedule_period_start(kind, time_ns / NS_PER_SEC), 0,
+		   name);
 }
 
-static bool is_of_kind(const char *name, enum schedule_kind kind)
+/* Returns the start of the snapshot's period in seconds, or NO_PERIOD if this
+ * is no scheduled snapshot of that kind. */
+static int64_t period_of(const char *name, enum schedule_kind kind)
 {
-	const size_t prefix = strlen(schedule_kind_name(kind));
-	const size_t bytes = prefix + strlen("-2026-12-27T00Z");
-	char suffix[SUFFIX_BYTES + 1];
+	const char *date = strchr(name, '-');
+	char expected[SNAPSHOT_SCHEDULE_NAME_BYTES];
 
-	if (strlen(name) != bytes + SUFFIX_BYTES ||
-	    strncmp(name, schedule_kind_name(kind), prefix) != 0)
-		return false;
-	write_suffix(name, bytes, suffix);
-	return strcmp(name + bytes, suffix) == 0;
+	for (size_t form = 0; date != NULL && form < DATE_FORMS; form++) {
+		struct tm tm = {};
+
+		if (strptime(date + 1, date_forms[form], &tm) == NULL)
+			continue;
+		const time_t start_sec = timegm(&tm);
+
+		write_name(kind, start_sec, form, expected);
+		if (strcmp(name, expected) == 0)
+			return start_sec;
+	}
+	return NO_PERIOD;
 }
 
 bool snapshot_schedule_owns(const char *name)
 {
 	for (enum schedule_kind kind = 0; kind < SCHEDULE_KINDS; kind++)
-		if (is_of_kind(name, kind))
+		if (period_of(name, kind) != NO_PERIOD)
 			return true;
 	return false;
 }
 
 /* --- run --- */
 
-static int by_name_falling(const void *a, const void *b)
+static int by_period_falling(const void *a, const void *b, void *ctx)
 {
-	return strcmp(((const struct raftfs_snapshot *)b)->name,
-		      ((const struct raftfs_snapshot *)a)->name);
+	const enum schedule_kind *kind = ctx;
+	const int64_t a_sec =
+		period_of(((const struct raftfs_snapshot *)a)->name, *kind);
+	const int64_t b_sec =
+		period_of(((const struct raftfs_snapshot *)b)->name, *kind);
+
+	return (a_sec < b_sec) - (a_sec > b_sec);
 }
 
-static enum rfs_err create_if_missing(struct cli *cli, const char *name)
+static enum rfs_err find_period(struct cli *cli, enum schedule_kind kind,
+				int64_t start_sec)
 {
+	char name[SNAPSHOT_SCHEDULE_NAME_BYTES];
 	struct raftfs_snapshot found;
+	enum rfs_err err = RFS_ERR_NOENT;
+
+	for (size_t form = 0; form < DATE_FORMS && err == RFS_ERR_NOENT;
+	     form++) {
+		write_name(kind, start_sec, form, name);
+		err = raftfs_snapshot_find(cli->fs, name, &found);
+	}
+	return err;
+}
+
+static enum rfs_err create_if_missing(struct cli *cli, enum schedule_kind kind,
+				      const char *name)
+{
 	char unsent[CLI_UNSENT_BYTES];
-	enum rfs_err err = raftfs_snapshot_find(cli->fs, name, &found);
+	enum rfs_err err = find_period(cli, kind, period_of(name, kind));
 
 	if (err != RFS_ERR_NOENT)
 		return err;
@@ -95,27 +130,35 @@ static enum rfs_err create_if_missing(struct cli *cli, const char *name)
 }
 
 /* Later periods than the current one do not count: after a wrong clock they
- * would displace each new snapshot. Another node may be doing the same work. */
+ * would displace each new snapshot. Another node may be doing the same work.
+ * During an upgrade, a period can get a snapshot in each form of date. */
 static int rotate(struct cli *cli, enum schedule_kind kind, uint32_t keep,
 		  int64_t now_ns)
 {
 	char name[SNAPSHOT_SCHEDULE_NAME_BYTES];
 	struct raftfs_snapshot *list;
-	size_t count, seen = 0;
+	size_t count, period_count = 0;
 	int status = CLI_OK;
 
 	snapshot_schedule_name(kind, now_ns, name);
-	enum rfs_err err = create_if_missing(cli, name);
+	enum rfs_err err = create_if_missing(cli, kind, name);
 
 	if (err == RFS_ERR_OK)
 		err = raftfs_snapshots(cli->fs, &list, &count);
 	if (err != RFS_ERR_OK)
 		return cli_fail(name, err);
 	if (count > 0)
-		qsort(list, count, sizeof(*list), by_name_falling);
+		qsort_r(list, count, sizeof(*list), by_period_falling, &kind);
+	int64_t oldest_sec = period_of(name, kind);
+
 	for (size_t i = 0; i < count && status == CLI_OK; i++) {
-		if (!is_of_kind(list[i].name, kind) ||
-		    strcmp(list[i].name, name) >= 0 || ++seen < keep ||
+		const int64_t start_sec = period_of(list[i].name, kind);
+
+		if (start_sec < oldest_sec) {
+			oldest_sec = start_sec;
+			period_count++;
+		}
+		if (period_count < keep ||
 		    cli_skips(cli, "remove", list[i].name))
 			continue;
 		err = raftfs_snapshot_remove(cli->fs, list[i].name);

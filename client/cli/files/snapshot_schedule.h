@@ -12,7 +12,7 @@
 #define SNAPSHOT_SCHEDULE_NAME_BYTES 64
 
 /* Write the name for the period that contains this time:
- * "daily-2026-12-27T00Z-1a2b3c4d". Names of one kind sort by time. */
+ * "daily-2026-12-27-000000-1a2b3c4d". */
 void snapshot_schedule_name(enum schedule_kind kind, int64_t time_ns,
 			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES]);
 

@@ -127,20 +127,23 @@ make_old snapshot-run 81
 expect_fault SNAPSHOTS_OVERDUE '' 1 2 3
 quiet 1 snapshot schedule hourly=0 daily=0 weekly=2
 status=0
-for day in 2020-01-06 2020-01-13 2200-01-06; do create "$(name_of "weekly-${day}T00Z")" || status=1; done
+# Earlier releases wrote T00Z. During an upgrade, a week can get both names.
+for day in 2020-01-06T00Z 2020-01-13T00Z 2020-01-13-000000 2200-01-06-000000; do
+	create "$(name_of "weekly-$day")" || status=1
+done
 umount "$W/m"
 crash 1
 [ "$(on 2 snapshot run --dry-run | grep -oE '^would [a-z]+' | xargs)" = "would create would remove" ]
 ok "a dry run names the snapshot that is due, and the expired one" $?
 on 2 snapshot run >"$W/run2" &
 on 3 snapshot run >"$W/run3" && wait $! && [ $status = 0 ] && [ "$(cat "$W"/run[23] | grep -c ^created)" = 1 ] &&
-	[ "$(names | grep -oE '^.{17}' | xargs)" = "daily-2020-01-01T weekly-2020-01-13 weekly-2200-01-06 weekly-$(date -u -d "$(($(date -u +%u) - 1)) days ago" +%F)" ]
+	[ "$(names | grep -oE '^.{17}' | xargs)" = "daily-2020-01-01T weekly-2020-01-13 weekly-2020-01-13 weekly-2200-01-06 weekly-$(date -u -d "$(($(date -u +%u) - 1)) days ago" +%F)" ]
 ok "with a node down, two others make one snapshot, and remove only the expired one" $?
 old_month() { create "$(name_of "monthly-$1-01T00Z")"; }
-for_each old_month 2020-01 2020-02 && shows 2 'weekly=0 monthly=2 yearly=1$' snapshot schedule weekly=0 monthly=2 yearly=1 &&
-	quiet 2 snapshot run && [ "$(names | grep -oE '^(month|year)ly[^T]*' | xargs)" = \
+for_each old_month 2020-01 2020-02 "$(date -u +%Y-%m)" && shows 2 'weekly=0 monthly=2 yearly=1$' snapshot schedule weekly=0 monthly=2 yearly=1 &&
+	quiet 2 snapshot run && [ "$(names | grep -oE '^(month|year)ly.{11}' | xargs)" = \
 	"monthly-2020-02-01 $(date -u '+monthly-%Y-%m-01 yearly-%Y-01-01')" ] && shows 2 '^off$' snapshot schedule off
-ok "monthly and yearly snapshots are made and expire" $?
+ok "monthly and yearly snapshots are made and expire; an earlier release's name counts for its period" $?
 
 # --- a new cluster with the key and the address of the first node
 stop 2 3

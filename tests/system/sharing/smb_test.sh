@@ -189,6 +189,26 @@ smb 1 'del f' && says 2 'ls @GMT-2026.01.02-03.04.05/*' ' f +A +4 ' &&
 	says 2 'put two @GMT-2026.01.02-03.04.05/f' WRITE_PROTECTED
 ok "it lists a deleted file, and is read-only" $?
 
+# Prints the Previous Version that belongs to a kind of scheduled snapshot.
+version_of() { # kind
+	rfs 3 snapshot list --json | jq -r '.[].name' |
+		sed -nE "s/^$1-(....)-(..)-(..)-(..)(..)(..)-.*/@GMT-\1.\2.\3-\4.\5.\6/p"
+}
+has_version() { # kind
+	says 2 'allinfo plan' "^$(version_of "$1" | grep . || echo none)" &&
+		smb 2 "get $(version_of "$1")/plan copy" && cmp "$W/one" "$W/copy"
+}
+schedule=$(manual_block SHARING.md 'Previous Versions' 1)
+smb 1 'put one plan' && open_session 2 && printf '%s\n' "lcd $W" 'allinfo plan' >&7 && session_says 'stream:' &&
+	in_node 3 bash -ec "${schedule//raftfs /$B/raftfs -c $W/n3/raftfs.conf }" >"$W/out" &&
+	rfs 3 snapshot schedule yearly=1 >"$W/out" && rfs 3 snapshot run >"$W/out" &&
+	smb 1 'put two plan' && for_each has_version hourly daily weekly monthly yearly
+ok "a snapshot is a previous version if the schedule has made it" $?
+printf '%s\n' 'allinfo plan' "get $(version_of hourly)/plan earlier" >&7
+wait_until 5 cmp -s "$W/one" "$W/earlier"
+ok "a snapshot is there for a client that has connected before it" $?
+exec 7>&-
+
 smb 1 'put large locked'
 exec 7> >($PYTHON -uc 'import fcntl, sys
 file = open(sys.argv[1], "r+")
