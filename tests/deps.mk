@@ -17,7 +17,7 @@ LINT_DEPS  := clang-format-19 clang-tidy cppcheck eslint mandoc mypy pyflakes3 p
 SYSTEM_DEPS := chromium curl dnsmasq-base libarchive-tools logrotate python3-grpcio \
 	python3-protobuf systemd samba samba-vfs-modules smbclient python3-smbc \
 	nfs-ganesha nfs-ganesha-vfs rpcbind keepalived libnfs-utils btrfs-progs xfsprogs \
-	bindfs borgbackup restic
+	age bindfs borgbackup restic
 # besides, for `make package`
 PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
 # besides, for `make portable`

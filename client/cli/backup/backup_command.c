@@ -127,6 +127,8 @@ static int backup_to(struct cli *cli, const char *path, char *since,
 		return cli_usage("backup", "backup: this works only on a node");
 	if (confirm_name(cli, path) != CLI_OK)
 		return CLI_FAILED;
+	if (since != NULL && !backup_in_take_streams(&since, 1))
+		return CLI_FAILED;
 	if (since != NULL)
 		backup_index_filter(&since, 1);
 	if (since != NULL && backup_damage_of(since) != BACKUP_DAMAGE_UNKNOWN)
@@ -367,6 +369,10 @@ int command_backup(struct cli *cli, int argc, char **argv)
 	    ((options.since != NULL || options.form == BACKUP_COMPACT) &&
 	     (verifies || lists || asks || exports)))
 		return refuse_option(verb);
+	/* The last operand of an export is its output. */
+	if ((verifies || lists || exports) && count > 0 &&
+	    !backup_in_take_streams(argv + 1, exports ? count - 1 : count))
+		return CLI_FAILED;
 	if (verifies)
 		return after_reading(cli, verify(cli, argv + 1, count));
 	if (exports)

@@ -72,6 +72,11 @@ void backup_out_free(struct backup_out *out);
 
 struct backup_in;
 
+/* Reads those operands of a command that are streams (backup_stream.h), so that
+ * backup_in_open() can open them. Returns false unless each stream is a whole
+ * backup. */
+bool backup_in_take_streams(char *const *operands, size_t count);
+
 /* Opens a backup. If the archive is missing, opens its index file, a separate
  * copy of the metadata. Returns NULL if the backup cannot be read, or if no
  * copy of its end record (struct backup_end) is left. */

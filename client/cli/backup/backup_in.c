@@ -8,6 +8,7 @@
 
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/backup_packed.h"
+#include "client/cli/backup/backup_stream.h"
 #include "client/cli/backup/tar_head.h"
 #include "client/cli/cli.h"
 #include "client/cli/copy/transfer.h"
@@ -193,7 +194,7 @@ static struct backup_in *new_in(const char *path, enum rfs_err *err)
 	in->path = strdup(path);
 	CHECK(in->path != NULL);
 	in->file.fd = -1;
-	*err = open_in(path, &in->file);
+	*err = open_in(backup_stream_path(path), &in->file);
 	return in;
 }
 
@@ -484,4 +485,43 @@ bool backup_in_is_sound(struct backup_in *in)
 {
 	sum_up_to(in, in->end.bytes);
 	return !in->has_gap && in->crc64 == in->end.crc64 && in->end_is_sound;
+}
+
+/* The command that writes a stream may have failed, and a pipe hides its exit
+ * status. So a stream counts only if every byte is right. */
+static bool is_whole_stream(const char *operand)
+{
+	const char *packed = backup_packed_state(backup_stream_path(operand));
+	enum rfs_err err;
+	struct backup_in *in = new_in(operand, &err);
+	const bool is_whole =
+		err == RFS_ERR_OK && take_tail(in) && backup_in_is_sound(in);
+
+	if (err != RFS_ERR_OK)
+		cli_fail_handle(operand, err);
+	else if (in->file.attr.size == 0)
+		backup_say(operand, "not used",
+			   "the stream is empty; check the command that "
+			   "writes it");
+	else if (!is_whole && packed != NULL)
+		backup_say(operand, packed,
+			   "unpack the stream first, as in: age -d FILE | "
+			   "raftfs ...");
+	else if (!is_whole)
+		backup_say(operand, "not used",
+			   "the stream is cut off, damaged, or no backup; to "
+			   "get what is left, write it into a file and name "
+			   "that file");
+	backup_in_close(in);
+	return is_whole;
+}
+
+bool backup_in_take_streams(char *const *operands, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (backup_stream_is(operands[i]) &&
+		    !(backup_stream_save(operands[i]) &&
+		      is_whole_stream(operands[i])))
+			return false;
+	return true;
 }

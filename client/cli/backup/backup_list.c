@@ -15,6 +15,7 @@
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_index.h"
 #include "client/cli/backup/backup_packed.h"
+#include "client/cli/backup/backup_stream.h"
 #include "common/check.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
@@ -49,7 +50,7 @@ static void read_head(struct backup_list_item *item)
 {
 	struct stat file = {.st_size = 0};
 
-	if (stat(item->path, &file) == 0)
+	if (stat(backup_stream_path(item->path), &file) == 0)
 		item->bytes = (uint64_t)file.st_size;
 	item->is_touched = file.st_mtim.tv_sec != item->named_sec ||
 			   file.st_mtim.tv_nsec != 0;
@@ -224,7 +225,8 @@ static bool add_operand(struct backup_list *list, const char *operand,
 {
 	const size_t start = list->count;
 	struct dirent **files;
-	const int count = scandir(operand, &files, is_archive, alphasort);
+	const int count = scandir(backup_stream_path(operand), &files,
+				  is_archive, alphasort);
 
 	if (count < 0 && errno != ENOTDIR && !is_lost(operand))
 		return cli_fail_errno(operand) == CLI_OK;

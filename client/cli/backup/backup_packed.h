@@ -1,6 +1,5 @@
 /* Recognizes a backup that the user has compressed or encrypted. raftfs needs
- * random access to a backup, so the user has to unpack it first, on a disk that
- * has the room. */
+ * it unpacked, in a file or through a pipe. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_PACKED_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_PACKED_H
 

@@ -11,6 +11,7 @@
 #include "client/cli/backup/backup_index.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_losses.h"
+#include "client/cli/backup/backup_stream.h"
 #include "client/cli/copy/transfer.h"
 #include "common/check.h"
 
@@ -83,11 +84,16 @@ static bool has_contents(const struct check *check)
 	       !check->lacks_files;
 }
 
+static bool has_archive(const struct check *check)
+{
+	return access(backup_stream_path(check->path), F_OK) == 0;
+}
+
 /* Damage may have spared all that a restore needs of this file. */
 static bool gives_all(const struct check *check)
 {
 	return check->has_index && check->damaged_count == 0 &&
-	       access(check->path, F_OK) == 0;
+	       has_archive(check);
 }
 
 static void check_index_file(struct check *check, bool is_archive_sound)
@@ -102,7 +108,7 @@ static void check_index_file(struct check *check, bool is_archive_sound)
 				   ? "this copy of its index was damaged, and "
 				     "is mended from the archive"
 				   : "this copy of its index is damaged");
-	else if (access(check->path, F_OK) != 0)
+	else if (!has_archive(check))
 		backup_say(check->path,
 			   "if you have removed it on purpose, remove this too",
 			   path);

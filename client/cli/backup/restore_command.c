@@ -8,6 +8,7 @@
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_schedule.h"
+#include "client/cli/backup/backup_stream.h"
 #include "client/cli/backup/restore.h"
 #include "client/cli/backup/restore_target.h"
 #include "client/cli/files/host_paths.h"
@@ -277,7 +278,8 @@ static bool needs_choice(char **paths, size_t count)
 	struct stat file;
 
 	for (size_t i = 0; i < count; i++) {
-		if (stat(paths[i], &file) == 0 && S_ISDIR(file.st_mode))
+		if (stat(backup_stream_path(paths[i]), &file) == 0 &&
+		    S_ISDIR(file.st_mode))
 			return true;
 		has_scheduled |= backup_list_is_scheduled(paths[i]);
 	}
@@ -321,7 +323,8 @@ static void explain_operands(char **paths, size_t count,
 	struct stat file;
 
 	for (size_t i = 0; order->only_count > 0 && i < count; i++)
-		if (stat(paths[i], &file) != 0 && errno == ENOENT) {
+		if (stat(backup_stream_path(paths[i]), &file) != 0 &&
+		    errno == ENOENT) {
 			backup_say(
 				"restore", paths[i],
 				"taken as the name of a backup; each path to "
@@ -357,6 +360,8 @@ static int parse_and_restore(struct cli *cli, int argc, char **argv,
 		status = check_paths(cli, &options->order);
 	if (status != CLI_OK)
 		return status;
+	if (!backup_in_take_streams(argv, (size_t)argc))
+		return CLI_FAILED;
 	if (cli->is_dry)
 		backup_damage_leave_marks();
 	argc = (int)backup_index_filter(argv, (size_t)argc);

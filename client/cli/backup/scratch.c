@@ -42,7 +42,7 @@ struct scratch {
 	atomic_bool has_failed;
 };
 
-static const char *directory(void)
+const char *scratch_directory(void)
 {
 	const char *dir = getenv("TMPDIR");
 
@@ -54,7 +54,7 @@ void scratch_say(int error)
 	fprintf(stderr,
 		"raftfs: temporary file in %s: %s; set TMPDIR to a directory "
 		"with 2 KiB of room for each file\n",
-		directory(), mdb_strerror(error));
+		scratch_directory(), mdb_strerror(error));
 }
 
 /* --- the file; results are values of errno --- */
@@ -106,18 +106,26 @@ static int make_room(struct spool *spool)
 	return spool->is_in_memory ? 0 : move_to_memory(spool, file.st_size);
 }
 
-static int open_spool(struct spool *spool)
+int scratch_open_on_disk(void)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/raftfs.XXXXXX", directory());
-	*spool = (struct spool){.fd = mkostemp(path, O_CLOEXEC)};
-	if (spool->fd < 0)
-		return errno == ENOSPC || errno == EDQUOT || errno == EROFS
-			       ? move_to_memory(spool, 0)
-			       : errno;
-	unlink(path);
-	return 0;
+	snprintf(path, sizeof(path), "%s/raftfs.XXXXXX", scratch_directory());
+	const int fd = mkostemp(path, O_CLOEXEC);
+
+	if (fd >= 0)
+		unlink(path);
+	return fd;
+}
+
+static int open_spool(struct spool *spool)
+{
+	*spool = (struct spool){.fd = scratch_open_on_disk()};
+	if (spool->fd >= 0)
+		return 0;
+	return errno == ENOSPC || errno == EDQUOT || errno == EROFS
+		       ? move_to_memory(spool, 0)
+		       : errno;
 }
 
 /* --- streams --- */

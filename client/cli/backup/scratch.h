@@ -59,4 +59,10 @@ FILE *scratch_open_file(void);
  * scratch_open_file(). */
 void scratch_say(int error);
 
+/* Returns $TMPDIR or /var/tmp. */
+const char *scratch_directory(void);
+/* Opens a temporary file that never moves into memory. Returns its descriptor,
+ * or -1 with errno set. */
+int scratch_open_on_disk(void);
+
 #endif
