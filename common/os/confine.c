@@ -199,8 +199,6 @@ static bool allow_paths(int ruleset, uint64_t handled,
 void confine_files(const struct confine_path *paths)
 {
 	struct landlock_ruleset_attr rules = {0};
-	int version = (int)syscall(SYS_landlock_create_ruleset, NULL, 0,
-				   LANDLOCK_CREATE_RULESET_VERSION);
 	int ruleset = -1;
 
 	configure_openssl();
@@ -208,6 +206,9 @@ void confine_files(const struct confine_path *paths)
 		log_notice("files are not confined: an instrumented build");
 		return;
 	}
+	const int version = (int)syscall(SYS_landlock_create_ruleset, NULL, 0,
+					 LANDLOCK_CREATE_RULESET_VERSION);
+
 	if (version == 1) {
 		log_notice("files are not confined: Landlock before Linux 5.19 "
 			   "forbids renames between directories");

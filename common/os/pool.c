@@ -1,6 +1,7 @@
 /* Worker threads over one list of tasks. */
 #include "common/os/pool.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -62,13 +63,16 @@ struct pool *pool_new_prepared(unsigned int threads, void (*prepare)(void),
 	pool->prepare = prepare;
 	pool->run = run;
 	pool->ctx = ctx;
+	int error = EINVAL;
+
 	while (pool->thread_count < threads &&
-	       pthread_create(&pool->threads[pool->thread_count], NULL, work,
-			      pool) == 0)
+	       (error = pthread_create(&pool->threads[pool->thread_count], NULL,
+				       work, pool)) == 0)
 		pool->thread_count++;
 	if (pool->thread_count > 0)
 		return pool;
 	pool_free(pool);
+	errno = error;
 	return NULL;
 }
 

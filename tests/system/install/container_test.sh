@@ -71,8 +71,9 @@ fi
 
 configure nobody
 run_node 1 :
-# Room for the pid file only.
-run_node 2 "mount -t tmpfs -o size=$(getconf PAGESIZE) small run/raftfs"
+# Room for the pid file only, and no Landlock. OpenSSL's search for its configuration leaves another errno behind.
+run_node 2 "mount -t tmpfs -o size=$(getconf PAGESIZE) small run/raftfs" env OPENSSL_CONF=/nonexistent \
+	strace -f --seccomp-bpf -o /dev/null -e trace=landlock_create_ruleset -e inject=landlock_create_ruleset:error=ENOSYS
 # The first call asks for the version of Landlock.
 run_node 3 : strace -f --seccomp-bpf -o /dev/null -e trace=landlock_create_ruleset \
 	-e inject=landlock_create_ruleset:retval=1:when=1
@@ -80,6 +81,8 @@ head -c 3000000 /dev/urandom >"$W/large"
 wait_until 30 rfs 1 put "$W/large" /large && wait_until 30 rfs 3 ls /large &&
 	rfs 3 cat /large | cmp - "$W/large"
 ok "nodes serve with a read-only root and key, and no room in /dev/shm" $?
+grep 'not confined: landlock' "$W/n2/log" >"$W/unconfined" && ! grep -v 'Function not implemented' "$W/unconfined"
+ok "a node without Landlock gives that reason" $?
 wait_until 10 grep -q 'clock.page: No space left' "$W/n2/log"
 ok "a full run_dir costs only clock.page" $?
 port=$(grep -oP -m 1 'ports: \["127.0.0.1:\d+:\K\d+' $COMPOSE)
