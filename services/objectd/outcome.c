@@ -260,10 +260,8 @@ static enum outcome judge_get(struct s3_request *request)
 static enum outcome judge_put(struct s3_request *request)
 {
 	const uint8_t *md5 = request->md5;
-	const char *version = header(request, "x-amz-version-id");
 	char hex[2 * sizeof(request->md5) + 1];
 
-	request->is_versioned = version[0] && strcmp(version, "null") != 0;
 	sodium_bin2hex(hex, sizeof(hex), md5, sizeof(request->md5));
 	if (strcasestr(header(request, "ETag"), hex) != NULL ||
 	    strstr(header(request, "x-amz-server-side-encryption"), "aws:kms"))
@@ -272,6 +270,19 @@ static enum outcome judge_put(struct s3_request *request)
 	     "the store has not confirmed the upload: its ETag is not the MD5 "
 	     "of the bytes that were sent");
 	return request->attempts == 0 ? OUTCOME_RETRY : OUTCOME_FINAL;
+}
+
+/* Only a delete marker proves that the old version stays: Garage names a
+ * version for each upload, and keeps none. With versioning suspended, the
+ * marker has the version "null", and replaces the object. */
+static enum outcome judge_delete(struct s3_request *request)
+{
+	const char *version = header(request, "x-amz-version-id");
+
+	request->is_versioned =
+		strcmp(header(request, "x-amz-delete-marker"), "true") == 0 &&
+		version[0] != '\0' && strcmp(version, "null") != 0;
+	return OUTCOME_FINAL;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -335,5 +346,5 @@ enum outcome outcome_judge(struct s3_request *request, CURLcode result)
 		return judge_refusal(request);
 	if (request->op == S3_LIST)
 		return judge_listing(request);
-	return request->op == S3_PUT ? judge_put(request) : OUTCOME_FINAL;
+	return request->op == S3_PUT ? judge_put(request) : judge_delete(request);
 }

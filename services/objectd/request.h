@@ -51,7 +51,7 @@ struct s3_request {
 	long status;	   /* the HTTP status; 0 if there was no answer */
 	size_t got_bytes;  /* GET: fewer than `bytes` if the object ends */
 	bool is_range;	   /* GET: the answer is not the whole object */
-	bool is_versioned; /* PUT: the bucket keeps deleted objects */
+	bool is_versioned; /* DELETE: the bucket keeps the object */
 	/* LIST: the names found, relative to the configured prefix */
 	struct document document;
 
