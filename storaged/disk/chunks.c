@@ -81,6 +81,7 @@ enum rfs_err chunks_open(const char *dir, struct chunks **out)
 		return err;
 	}
 	empty_dir(chunks->tmp_fd);
+	direct_init(&chunks->direct, chunks->tmp_fd);
 	chunk_names_init(&chunks->names, chunks->dir_fd);
 	blanks_init(&chunks->blanks, chunks->tmp_fd);
 	recover_blanks(chunks);

@@ -3,10 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 static uint8_t *take_stage(struct direct *direct)
@@ -28,6 +30,17 @@ static void give_stage(struct direct *direct, uint8_t *stage)
 	for (int i = 0; i < DIRECT_KEPT && stage; i++)
 		stage = atomic_exchange(&direct->kept[i], stage);
 	free(stage);
+}
+
+/* Btrfs compresses only what passes the page cache. A remount or a property
+ * can turn compression on at any time, so no write is direct there. */
+void direct_init(struct direct *direct, int dir_fd)
+{
+	struct statfs fs;
+
+	*direct = (struct direct){
+		.is_unwanted = fstatfs(dir_fd, &fs) == 0 &&
+			       (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC};
 }
 
 void direct_fini(struct direct *direct)
@@ -60,8 +73,8 @@ enum rfs_err direct_write(struct direct *direct, int fd, struct bytes head,
 {
 	const size_t bytes = head.bytes + body.bytes;
 
-	if (bytes < DIRECT_MIN_BYTES || bytes > DIRECT_MAX_BYTES ||
-	    bytes % DIRECT_ALIGN_BYTES != 0)
+	if (direct->is_unwanted || bytes < DIRECT_MIN_BYTES ||
+	    bytes > DIRECT_MAX_BYTES || bytes % DIRECT_ALIGN_BYTES != 0)
 		return RFS_ERR_NOTSUP;
 	uint8_t *stage = take_stage(direct);
 

@@ -9,6 +9,7 @@
 #ifndef RAFTFS_STORAGED_DISK_DIRECT_H
 #define RAFTFS_STORAGED_DISK_DIRECT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/bytes.h"
@@ -21,11 +22,14 @@
 #define DIRECT_MAX_BYTES (2u * 1024 * 1024)
 #define DIRECT_KEPT	 2
 
-/* Staging buffers that are not in use. A zeroed struct has no buffers. */
 struct direct {
-	uint8_t *_Atomic kept[DIRECT_KEPT];
+	uint8_t *_Atomic kept[DIRECT_KEPT]; /* staging buffers not in use */
+	bool is_unwanted; /* on this file system, all writes use the cache */
 };
 
+/* For the files of the file system that holds dir_fd. */
+void direct_init(struct direct *direct, int dir_fd);
+/* Also accepts a zeroed struct. */
 void direct_fini(struct direct *direct);
 
 /* Write head and then body from an aligned offset. The file still needs its

@@ -17,7 +17,7 @@
 static struct {
 	char dir[64];
 	struct chunks *chunks;
-	bool is_offered; /* the file system of dir has O_DIRECT */
+	bool is_offered; /* the file system of dir gets direct writes */
 	uint8_t data[BYTES];
 	uint8_t got[BYTES];
 	int direct_writes, cached_writes;
@@ -52,8 +52,10 @@ static int open_chunks(void **state)
 		f.data[i] = (uint8_t)(i * 31 + (i >> 12));
 	const int fd = openat(chunks_dir_fd(f.chunks), "probe",
 			      O_CREAT | O_WRONLY | O_DIRECT | O_CLOEXEC, 0600);
+	struct direct direct;
 
-	f.is_offered = fd >= 0;
+	direct_init(&direct, chunks_dir_fd(f.chunks));
+	f.is_offered = fd >= 0 && !direct.is_unwanted;
 	if (fd >= 0)
 		close(fd);
 	return 0;
