@@ -12,7 +12,6 @@
 
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/file/unsent_reach.h"
-#include "common/check.h"
 #include "common/list.h"
 #include "common/units.h"
 
@@ -28,7 +27,11 @@ static const char script_head[] =
 	"\tCDPATH='' cd -- \"${1:?usage: sh restore.sh MOUNTPOINT}\" || exit 2\n"
 	"umask 077\n"
 	"me=$(id -u) status=0 closed=// made=// clean=/ way=\n"
-	"fail() { printf 'restore.sh: %s\\n' \"$*\" >&2; status=1; false; }\n"
+	"# A name must not steer the terminal, so the control characters of ASCII and Unicode become \\ooo.\n"
+	"escapes=$(for n in $(seq 31) 127; do printf 's/\\\\o%03o/\\\\\\\\%03o/g;' \"$n\" \"$n\"; done\n"
+	"\tfor n in $(seq 128 159); do printf 's/\\\\o302\\\\o%03o/\\\\\\\\302\\\\\\\\%03o/g;' \"$n\" \"$n\"; done)\n"
+	"say() { printf %s \"$*\" | LC_ALL=C sed -z \"$escapes\"; echo; }\n"
+	"fail() { say \"restore.sh: $*\" >&2; status=1; false; }\n"
 	"has() { [ \"$(stat -c %i \"$2\" 2>/dev/null)\" = \"$1\" ]; }\n"
 	"exists() { [ -e \"$1\" ] || [ -L \"$1\" ]; }\n"
 	"attributes() { stat -c '%u:%g %04a' \"$1\"; }\n"
@@ -66,15 +69,15 @@ static const char script_head[] =
 	"keep() { # path\n"
 	"\tmkdir -p \"$saved/replaced/${1%/*}\" &&\n"
 	"\t\tcp -aT --backup=numbered \"$1\" \"$saved/replaced/$1\" &&\n"
-	"\t\tprintf 'replaced %s\\n' \"$1\" && return\n"
+	"\t\tsay \"replaced $1\" && return\n"
 	"\tfail \"$1 is not restored: cannot keep its present version\"\n"
 	"}\n";
 
 static const char script_dirs[] =
 	"set_dir() { # as dir\n"
 	"\tif has_group \"$1\" \"$2\" && { [ \"$4\" = new ] || [ -d \"$saved/files/$1\" ]; }; then\n"
-	"\t\ttar -C \"$saved/files\" -cf - --format=posix --acls --xattrs \\\n"
-	"\t\t\t--no-recursion --no-unquote \"$1\" |\n"
+	"\t\ttar --no-unquote -C \"$saved/files\" -cf - --format=posix --acls --xattrs \\\n"
+	"\t\t\t--no-recursion \"$1\" |\n"
 	"\t\t\ttar -xpf - --no-same-owner --acls --xattrs --xattrs-include='*' ||\n"
 	"\t\t\tfail \"$1 lacks some attributes\"\n"
 	"\tfi\n"
@@ -85,7 +88,7 @@ static const char script_dirs[] =
 	"\tcase $(stat -c %u \"$1\") in \"$me\" | \"${2%:*}\") ;; *) return 1;; esac\n"
 	"\t[ -z \"$(find \"$1\" ! -type d -print -quit 2>&1)\" ] && reach renew \"$1\" &&\n"
 	"\t\tchown -h \"$2\" \"$1\" 2>/dev/null && set_dir \"$@\" &&\n"
-	"\t\tprintf 'gave %s its saved owner and mode\\n' \"$1\"\n"
+	"\t\tsay \"gave $1 its saved owner and mode\"\n"
 	"}\n"
 	"make_dir() { # as dir\n"
 	"\tis_open \"$1\" || return\n"
@@ -105,7 +108,7 @@ static const char script_dirs[] =
 	"\t\tfail \"$1 was missing, and is private now; set its owner and mode\"\n"
 	"\telif chown -h \"$2\" \"$1\" 2>/dev/null || [ \"${2%:*}\" = \"$me\" ]; then\n"
 	"\t\tmade=$made$1//\n"
-	"\t\t[ \"$4\" = new ] || printf 'made %s again\\n' \"$1\"\n"
+	"\t\t[ \"$4\" = new ] || say \"made $1 again\"\n"
 	"\telse\n"
 	"\t\trmdir \"$1\"; no_owner \"$1\" \"$2\"; return\n"
 	"\tfi\n"
@@ -128,7 +131,7 @@ static const char script_new[] =
 	"is_copy() { # path; it equals $temp, as after an earlier run\n"
 	"\t[ \"$(stat -c '%F %u:%g %a' \"$1\")\" = \"$(stat -c '%F %u:%g %a' \"$temp\")\" ] &&\n"
 	"\t\t[ \"$(readlink \"$1\")\" = \"$(readlink \"$temp\")\" ] &&\n"
-	"\t\t{ [ -L \"$1\" ] || [ ! -f \"$1\" ] || cmp -s \"$1\" \"$temp\"; }\n"
+	"\t\t{ [ -L \"$1\" ] || [ ! -f \"$1\" ] || cmp -s \"$1\" \"$temp\" 2>/dev/null; }\n"
 	"}\n"
 	"put() { # path; renames $temp to it\n"
 	"\tif [ -d \"$1\" ] && [ ! -L \"$1\" ]; then\n"
@@ -171,7 +174,7 @@ static const char script_old[] =
 	"\t\tfind . -xdev -printf '%i %p\\0' >\"$saved/inodes\" 2>/dev/null\n"
 	"\tf=$(grep -azm1 \"^$inode \" \"$saved/inodes\" | tr '\\0' /)\n"
 	"\tf=${f#* }; f=${f%/}\n"
-	"\thas \"$inode\" \"$f\" && printf 'found %s at %s\\n' \"$1\" \"$f\"\n"
+	"\thas \"$inode\" \"$f\" && say \"found $1 at $f\"\n"
 	"}\n"
 	"# A second run must not append the same bytes again.\n"
 	"is_done() { [ -e \"$saved/done/$inode\" ]; }\n"
@@ -191,7 +194,7 @@ static const char script_old[] =
 	"\tif [ \"$3\" = append ]; then\n"
 	"\t\t[ -z \"$changed\" ] ||\n"
 	"\t\t\tfail \"$f may have another client's change before the appended bytes\"\n"
-	"\t\tprintf 'appended to %s\\n' \"$f\"; return\n"
+	"\t\tsay \"appended to $f\"; return\n"
 	"\tfi\n"
 	"\t[ -z \"$changed\" ] || conflict \"$f\"\n"
 	"\tkeep \"$f\" || { [ -z \"$mode\" ] || chmod \"$mode\" \"$f\"; false; }\n"
@@ -200,6 +203,7 @@ static const char script_old[] =
 	"\tdd if=\"$from\" of=\"$f\" bs=1M iflag=skip_bytes,count_bytes skip=\"$1\" \\\n"
 	"\t\tcount=\"$2\" oflag=\"$3\" seek=\"$4\" conv=notrunc status=none\n"
 	"}\n"
+	"xattr() { said=$(setfattr -h \"$@\" \"$f\" 2>&1) || fail \"$said\"; }\n"
 	"end() { # follows the last step\n"
 	"\tresult=$?\n"
 	"\t[ -z \"$mode\" ] || chmod \"$mode\" \"$f\"\n"
@@ -329,20 +333,22 @@ static void print_content(FILE *out, const struct unsent_inode *inode)
 	fputs("\n\t\tend; }; }", out);
 }
 
+/* setfattr(1) reads \ooo in a name as one byte, so a backslash needs that form. */
 static void print_xattr(FILE *out, const struct unsent_step *step)
 {
-	char *name = strndup((const char *)step->name.data, step->name.bytes);
-
-	CHECK(name != NULL);
-	fprintf(out, " &&\n\tsetfattr -h %s",
+	fprintf(out, " &&\n\txattr %s '",
 		step->kind == UNSENT_SET_XATTR ? "-n" : "-x");
-	unsent_tree_quote(out, name);
-	if (step->data.bytes > 0)
-		fputs(" -v 0x", out);
+	for (size_t i = 0; i < step->name.bytes; i++) {
+		const uint8_t byte = step->name.data[i];
+
+		if (byte < ' ' || byte > '~' || byte == '\\' || byte == '\'')
+			fprintf(out, "\\%03o", byte);
+		else
+			fputc(byte, out);
+	}
+	fputs(step->data.bytes > 0 ? "' -v 0x" : "'", out);
 	for (size_t i = 0; i < step->data.bytes; i++)
 		fprintf(out, "%02x", step->data.data[i]);
-	fputs(" \"$f\"", out);
-	free(name);
 }
 
 static void print_old(FILE *out, const struct unsent_inode *inode)
@@ -493,7 +499,7 @@ void unsent_script_restore(const struct unsent_tree *tree, FILE *out)
 			      out);
 		}
 	if (tree->record_bytes > 0)
-		fputs("echo \"This script does not repeat "
+		fputs("say \"This script does not repeat "
 		      "$saved/removed-and-renamed.txt\"\n",
 		      out);
 	fputs("sync . && exit $status\n", out);
