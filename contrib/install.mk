@@ -57,6 +57,7 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 		$(in_place) contrib/$$helper >$(D_HELPERS)/$$helper && \
 		chmod 755 $(D_HELPERS)/$$helper || exit 1; \
 	done
+	ln -sf mount.raftfs $(D_HELPERS)/mount.fuse.raftfs
 	ln -sf mount.raftfs $(D_HELPERS)/mount.fuseblk.raftfs
 	ln -sf umount.fuse.raftfs $(D_HELPERS)/umount.fuseblk.raftfs
 	for lib in $(notdir $(SHARED)); do \
@@ -94,6 +95,7 @@ install-man:
 		done; \
 	done
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.raftfs.8
+	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.fuse.raftfs.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuse.raftfs.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/mount.fuseblk.raftfs.8
 	ln -sf raftfs-mount.8 $(D_MAN)/man8/umount.fuseblk.raftfs.8

@@ -36,7 +36,8 @@ for helper in mount.raftfs umount.fuse.raftfs; do
 		grep -q '"/usr/bin/raftfs-mount"' "$D/usr/sbin/$helper"
 	ok "$helper is where util-linux looks, and knows its program" $?
 done
-[ "$D/usr/sbin/mount.fuseblk.raftfs" -ef "$D/usr/sbin/mount.raftfs" ] &&
+[ "$D/usr/sbin/mount.fuse.raftfs" -ef "$D/usr/sbin/mount.raftfs" ] &&
+	[ "$D/usr/sbin/mount.fuseblk.raftfs" -ef "$D/usr/sbin/mount.raftfs" ] &&
 	[ "$D/usr/sbin/umount.fuseblk.raftfs" -ef "$D/usr/sbin/umount.fuse.raftfs" ]
 ok "a mount on a loop device has the same helpers" $?
 [ ! -e "$D/usr/sbin/umount.fuse" ]

@@ -52,6 +52,7 @@ install_helpers() {
 	for name in mount.raftfs umount.fuse.raftfs; do
 		sed "s|@PREFIX@|$P|" "contrib/$name" >"$P/sbin/$name"
 	done
+	ln -s mount.raftfs "$P/sbin/mount.fuse.raftfs"
 	ln -s mount.raftfs "$P/sbin/mount.fuseblk.raftfs"
 	ln -s umount.fuse.raftfs "$P/sbin/umount.fuseblk.raftfs"
 	ln -s "$P/bin/raftfs" "$P/sbin/raftfs" # mount.fuse3 runs it
