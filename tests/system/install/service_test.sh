@@ -89,16 +89,25 @@ printf %s "/dev/sda1 /other ext4 nofail 0 0
 conf /a/ raftfs defaults,_netdev,nofail 0 0
 conf	/b\\040c	fuse.raftfs	nofail
 conf /d fuse.raftfs-mount _netdev
+conf /t\\011b raftfs _netdev
+conf /back\\134slash raftfs _netdev
+conf /noted raftfs nofail # a remark
+conf /dos raftfs nofail 0 0"$'\r'"
+conf /unread raftfs nofail"$'\r'"
 conf $W/link raftfs _netdev
 conf /auto raftfs _netdev,x-systemd.automount
 conf /early raftfs defaults 0 0
 raftfs-mount#conf /e fuse _netdev 0 0" >"$W/fstab"
 mkdir "$W/own"
-printf '%s\n' '[Mount]' Type=raftfs Options=_netdev >"$W/own/unit.mount"
+printf '%s\n' '[Mount]' What=conf Type=raftfs Options=_netdev >"$W/own/unit.mount"
 printf '%s\n' '[Mount]' Type=nfs Options=_netdev >"$W/own/other.mount"
+printf '%s\r\n' '[Mount]' What=conf ' Type = raftfs' "Options = \\" '  fast,nofail' >"$W/own/loose.mount"
+printf '%s\n' '[Mount]' What=conf Type=raftfs Options=_netdev Type=nfs >"$W/own/changed.mount"
+printf '%s\n' '[Mount]' What=conf Options=_netdev >"$W/own/extended.mount"
+mkdir "$W/own/extended.mount.d" && printf '%s\n' '[Mount]' Type=raftfs >"$W/own/extended.mount.d/type.conf"
 RAFTFS_UNITS=$W/own SYSTEMD_FSTAB=$W/fstab sh contrib/systemd/raftfs-fstab-generator "$W/mounts"
 drop_in() { echo "$W/mounts/$(systemd-escape --path --suffix=mount "$1").d/10-raftfs.conf"; } # path
-for place in /a '/b c' /d /e /unit "$(realpath "$W/place")"; do
+for place in /a '/b c' /d /e $'/t\tb' '/back\slash' /noted /dos /unit /loose /extended "$(realpath "$W/place")"; do
 	grep -qx 'After=network-online.target raftfs-mounts-pre.target' "$(drop_in "$place")" &&
 		! grep -F raftfs.service "$(drop_in "$place")" &&
 		grep -qx Before=raftfs-mounts.service "$(drop_in "$place")"
@@ -106,11 +115,17 @@ for place in /a '/b c' /d /e /unit "$(realpath "$W/place")"; do
 done
 grep -qxF 'Wants=raftfs-retry@b\x20c.service' "$(drop_in '/b c')" &&
 	grep -qx Wants=raftfs-retry@unit.service "$(drop_in /unit)" &&
-	! grep retry "$(drop_in /auto)" "$(drop_in /early)"
+	! grep Wants=raftfs-retry "$(drop_in /auto)" && ! grep retry "$(drop_in /early)"
 ok "a mount is repeated, unless it is an automount or precedes all services" $?
+grep -qx OnFailure=raftfs-retry@auto.service "$(drop_in /auto)" &&
+	grep -qx Environment=RAFTFS_ON_DEMAND=1 "$W/mounts/raftfs-retry@auto.service.d/10-raftfs.conf"
+ok "an automount is repeated on demand" $?
 grep -qx StartLimitIntervalSec=0 "$(drop_in /unit)" && ! grep StartLimit "$(drop_in /auto)" "$(drop_in /early)"
 ok "only a mount that is repeated has no limit on its starts" $?
 grep -qx Wants=raftfs-mounts.service "$(drop_in /early)" && ! grep -q After= "$(drop_in /early)"
 ok "a mount that precedes all services gets no ordering cycle" $?
-[ -d "$W/mounts" ] && [ ! -e "$(drop_in /other)" ] && [ ! -e "$(drop_in /comment)" ]
+grep -qx Wants=raftfs-mounts.service "$(drop_in /unread)" && ! grep -q After= "$(drop_in /unread)"
+ok "nor does one whose last option systemd misses because of a carriage return" $?
+[ -d "$W/mounts" ] && [ ! -e "$(drop_in /changed)" ] && [ -z "$(find "$W/mounts" -name '*.mount')" ] &&
+	[ ! -e "$(drop_in /other)" ] && [ ! -e "$(drop_in /comment)" ]
 ok "other lines are left alone" $?
