@@ -336,6 +336,8 @@ def counterparts() -> Iterator[Job]:
     yield counterpart("postgres", "postgres", ())
     yield counterpart("containers-csi", "containers/csi", ("services/csi/", "services/grpc/", *VOLUMES))
     yield counterpart("boot", "hosts/boot", ("tests/real/hosts/lib.sh", *INSTALLED), ("package",), native)
+    yield counterpart("boot-late", "hosts/late", ("contrib/systemd/retry-mount", "contrib/systemd/raftfs-retry@.service"),
+                      ("package",), native, part="")
     yield counterpart("boot-sick", "hosts/sick", ("contrib/systemd/",), ("package",), native, part="")
     yield counterpart("portable-tar", "portable/tar", ("tests/real/portable/lib.sh", *INSTALLED), ("portable-build",),
                       'RELEASE=trixie PACKAGES="$B"/hosts/trixie/portable')
