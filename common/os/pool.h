@@ -16,8 +16,8 @@ struct pool;
 
 typedef void pool_run(void *ctx, struct pool_task *task);
 
-/* run() is called by `threads` threads at once. Returns NULL if memory or
- * threads are lacking. */
+/* run() is called by `threads` threads at once. Returns NULL and sets errno if
+ * memory or threads are lacking. */
 struct pool *pool_new(unsigned int threads, pool_run *run, void *ctx);
 /* Like pool_new(), but each thread calls prepare() when it starts. */
 struct pool *pool_new_prepared(unsigned int threads, void (*prepare)(void),
