@@ -53,3 +53,57 @@ mkdir -p "$UNITS-generators" && install /dev/stdin "$UNITS-generators/quadlet" <
 #!/bin/sh
 printf '%s\n' '[Unit]' $NEEDS '[Service]' 'ExecStart=sleep 1000' >"\$1/generated.service"
 mkdir -p "\$1/multi-user.target.wants" && ln -s ../generated.service "\$1/multi-user.target.wants"
+EOF
+add_service 'a\x2db' true "$NEEDS"
+add_service indirect true 'Requires=generated.service' 'After=generated.service'
+add_service wishful "test -d $M/pg" Wants=srv-data.mount After=srv-data.mount
+add_service conditional true After=srv-data.mount "ConditionPathIsMountPoint=$M"
+add_service by-automount true RequiresMountsFor=/srv/auto
+add_service by-unit true RequiresMountsFor=/srv/unit
+# systemd lists them in any order, so a wrong start would put some before their predecessor.
+add_service step1 "sh -c 'sleep 1; touch /run/step1'" "$NEEDS"
+for n in 2 3 4 5; do add_service step$n "mv /run/step$((n - 1)) /run/step$n" "$NEEDS" "After=step$((n - 1)).service"; done
+write_service timed true "$NEEDS"
+printf '%s\n' '[Timer]' OnActiveSec=0 AccuracySec=1ms '[Install]' WantedBy=timers.target >"$UNITS/timed.timer"
+write_service nightly true "$NEEDS"
+printf '%s\n' '[Timer]' OnActiveSec=1d '[Install]' WantedBy=timers.target >"$UNITS/nightly.timer"
+write_service by-hand true "$NEEDS"
+add_service withdrawn true "$NEEDS"
+add_service stopped true "$NEEDS" After=by-hand.service
+on 4 'systemctl --quiet enable timed.timer nightly.timer'
+
+must "the client is switched off" shut_down 4 poweroff
+must "the node is switched off" shut_down 1 poweroff
+must "the client boots alone" boot 4
+must "its mounts fail" wait_until 10 for_each retries srv-data srv-auto srv-unit
+on 4 '! systemctl start by-hand 2>/dev/null && ! systemctl start /srv/unused 2>/dev/null &&
+	systemctl --quiet disable --now withdrawn' && is_inactive generated >/dev/null
+ok "nothing runs without its mount" $?
+
+must "the node boots" boot 1
+comes() { # unit what
+	wait_until 10 is_active "$1"
+	ok "$2" $?
+}
+wait_until 10 query 'select * from kept' 2>/dev/null && [ "$(query 'select * from kept')" = 42 ]
+ok "PostgreSQL starts with the mount" $?
+comes generated "so does a generated unit"
+comes indirect "a unit that requires such a unit"
+comes 'a\x2db' "a unit with an escape in its name"
+comes wishful "a unit that ran and failed"
+comes conditional "a unit that a condition has skipped"
+comes timed "the run that a timer has lost"
+comes by-automount "a unit that needs an automount"
+comes by-unit "a unit that needs a mount unit with spaces and CRLF"
+comes step5 "and the units keep their order"
+wait_until 10 has_settled >/dev/null && for_each is_inactive nightly by-hand withdrawn srv-unused.mount >/dev/null
+ok "what no unit has asked for stays stopped" $?
+
+# --- a restart of the mount during an outage, and another one by an impatient administrator
+must "a service is stopped on purpose" on 4 'systemctl stop stopped postgresql'
+on 1 'systemctl stop raftfs' && ! on 4 "systemctl restart $M" 2>/dev/null && is_inactive generated >/dev/null
+ok "a restart without the cluster fails, and leaves the services stopped" $?
+on 4 "systemctl stop $M" && on 1 'systemctl start raftfs' && wait_until 10 on 4 "systemctl start $M" 2>/dev/null
+comes generated "they return with a mount by hand"
+wait_until 10 has_settled >/dev/null && is_inactive stopped >/dev/null && ! query 'select 1' 2>/dev/null
+ok "but not those that were stopped on purpose" $?

@@ -49,10 +49,12 @@ use "$M" first "mount -o remount $M" /sub
 use "$P/near" default "$B/raftfs-mount -o remount $P/near" ""
 # RHEL has no mount.fuse.
 [ ! -e /usr/sbin/mount.fuse ] || mount --bind /bin/false /usr/sbin/mount.fuse
+[ ! -e /dev/loop-control ] || mv /dev/loop-control /dev/hidden # for the type fuse.raftfs
 there "$B/raftfs-mount" "$node" "$P/owner" && has_session "$P/owner" && halt "$P/owner" &&
 	grep -qE " $P/owner .* - fuse\.raftfs " /proc/self/mountinfo && revive "$P/owner" && has_session "$P/owner" &&
 	there umount "$P/owner" 2>/dev/null
 ok "a remount needs no helper of FUSE's package" $?
+[ ! -e /dev/hidden ] || mv /dev/hidden /dev/loop-control
 
 # --- changes that never reached the cluster
 there "$B/raftfs-mount" "$W/far.conf" "$P/heir" && has_session "$P/heir" && halt "$P/heir" && record_log 1 || exit

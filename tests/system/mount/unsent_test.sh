@@ -159,12 +159,15 @@ ok "the script restores them" $?
 ok "it names exactly the files that the colleague has changed, whatever their mtime" $?
 
 # --- names that a terminal or setfattr would interpret
+program -u "$m"
+attach fast,nosuspend,commit=300
 first=$saved
 odd=$'\303\244\033[31m\302\233\nx'
-mkdir "$m/o" && cd "$m/o" && echo old | tee "$odd" "gone$odd" marked >/dev/null && setfattr -n 'user.old\134102' marked &&
-	sync . && delegate . && chmod 644 ./* && sync . && cut 2 1 || exit
+mkdir "$m/o" && cd "$m/o" && delegate . && echo old | tee "$odd" "gone$odd" marked >/dev/null && setfattr -n 'user.old\134102' marked &&
+	sync . && cut 2 1 || exit
 echo mine >new && mv new "$odd" && rm "gone$odd" && setfattr -n "user.new\\134101'" -v 1 marked &&
-	setfattr -x 'user.old\134102' marked && cd "$OLDPWD" && fence && wait_until 60 is_new_saved "$first" &&
+	setfattr -x 'user.old\134102' marked || exit
+cd "$OLDPWD" && fence && wait_until 60 is_new_saved "$first" &&
 	echo theirs >"$node/o/$odd" && program -o remount "$m" 2>/dev/null && ! restore "$m" >"$W/said" 2>&1 &&
 	grep -qxF $'replaced ./o/\303\244''\033[31m\302\233\012x' "$W/said" && [ "$(cat "$node/o/$odd")" = mine ] &&
 	grep -q '^removed.*gone.*x.$' "$saved/removed-and-renamed.txt" &&
