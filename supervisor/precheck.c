@@ -178,6 +178,9 @@ static const char *fault_of_dir(const char *path)
 	if (fs.f_flag & ST_RDONLY)
 		return "is on a read-only file system; mount a writable one "
 		       "there, or add it to ReadWritePaths of the systemd unit";
+	if (node_dir_is_locked(path))
+		return NODE_DIR_LOCKED "; " NODE_DIR_UNLOCK
+				       ", and restart raftfs";
 	return NULL;
 }
 

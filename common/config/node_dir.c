@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -166,6 +167,21 @@ enum rfs_err node_dir_make(const char *dir)
 	return process_make_dir(dir);
 }
 
+/* Without the key, Linux refuses to make any file, even one without a name. */
+bool node_dir_is_locked(const char *dir)
+{
+	char copy[PATH_MAX], *path = copy;
+
+	snprintf(copy, sizeof(copy), "%s", dir);
+	while (access(path, F_OK) != 0 && errno == ENOENT && strlen(path) > 1)
+		path = dirname(path);
+	const int fd = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		close(fd);
+	return fd < 0 && errno == ENOKEY;
+}
+
 static bool lacks(const struct config *config, const char *name)
 {
 	char path[CONFIG_PATH_MAX + 32];
@@ -177,7 +193,8 @@ static bool lacks(const struct config *config, const char *name)
 bool node_dir_lacks_log(const struct config *config)
 {
 	return config->founded && lacks(config, "raftd/hardstate") &&
-	       lacks(config, CONFIG_FIRST_START);
+	       lacks(config, CONFIG_FIRST_START) &&
+	       !node_dir_is_locked(config->data_dir);
 }
 
 /* The layout of raftd/hardstate is in raftfs-wal(5). A lineage is synced to

@@ -22,8 +22,17 @@
 /* Is this entry of data_dir a part of the node's present data? */
 bool node_dir_is_data(int dir_fd, const char *name);
 
+/* Returns true if fscrypt encrypts `dir`, and the kernel lacks the key. The
+ * names in such a directory are scrambled, so it would pass for a new or a
+ * foreign one. Of a directory that is not found, its nearest parent counts. */
+bool node_dir_is_locked(const char *dir);
+
+/* What a message says about such a directory, and what to do. */
+#define NODE_DIR_LOCKED "is encrypted and locked"
+#define NODE_DIR_UNLOCK "unlock it with \"fscrypt unlock\""
+
 /* Returns true if the node has founded its cluster alone, and data_dir no
- * longer has its log. */
+ * longer has its log. A locked data_dir may well have it. */
 bool node_dir_lacks_log(const struct config *config);
 
 /* Returns true if `dir` has files that do not belong to raftfs, and puts the

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/config/chunk_label.h"
+#include "common/config/node_dir.h"
 #include "common/os/directory.h"
 #include "common/os/log.h"
 #include "storaged/disk/disk.h"
@@ -53,6 +54,7 @@ enum cure {
 	CURE_MOUNT,  /* or replace */
 	CURE_ACCEPT, /* nothing is wrong but the administrator's word */
 	CURE_OTHER_DISK,
+	CURE_UNLOCK,
 	CURE_MOVE_THERE,
 	CURE_MOVE_BACK,
 };
@@ -71,6 +73,8 @@ static void advise(struct chunk_disk *disk, enum cure cure)
 	if (cure == CURE_OTHER_DISK)
 		strcpy(disk->next, "mount this node's disk or an empty one, "
 				   "and restart raftfs");
+	else if (cure == CURE_UNLOCK)
+		strcpy(disk->next, NODE_DIR_UNLOCK ", and restart raftfs");
 	else if (cure == CURE_MOVE_THERE)
 		strcpy(disk->next, "move them, or remove chunk_dir from "
 				   "raftfs.conf; " SEE_MANUAL);
@@ -225,6 +229,9 @@ static void judge(struct chunk_disk *disk, struct found *found)
 	if (found->label_err == RFS_ERR_IO)
 		set_fault(disk, CURE_MOUNT, "cannot read chunk_dir %s: %s", dir,
 			  strerror(errno));
+	else if (found->label_err == RFS_ERR_NOENT && node_dir_is_locked(dir))
+		set_fault(disk, CURE_UNLOCK, "chunk_dir %s " NODE_DIR_LOCKED,
+			  dir);
 	else if (is_foreign(disk, found))
 		set_fault(disk, CURE_OTHER_DISK,
 			  "chunk_dir %s belongs to another node: %s (id %u) of "

@@ -88,6 +88,12 @@ static bool is_mount_point(const char *dir)
 	       own.st_dev != above.st_dev;
 }
 
+static int refuse_locked(const struct newhost *host, const char *dir)
+{
+	return newhost_fail(host, "%s " NODE_DIR_LOCKED "; " NODE_DIR_UNLOCK,
+			    dir);
+}
+
 static int check_chunk_dir(const struct newhost *host)
 {
 	const char *dir = newdisk_chunk_dir(host);
@@ -96,6 +102,8 @@ static int check_chunk_dir(const struct newhost *host)
 
 	if (dir[0] == '\0' || newdisk_has_own_label(host, dir))
 		return CLI_OK;
+	if (node_dir_is_locked(dir))
+		return refuse_locked(host, dir);
 	snprintf(path, sizeof(path), "%s/", dir);
 	if (access(path, W_OK) != 0)
 		return newhost_fail(host,
@@ -159,6 +167,8 @@ int newdisk_check(const struct newhost *host)
 	const bool was_node = host->is_configured;
 	char path[PATH_BYTES], example[NAME_MAX + 1];
 
+	if (node_dir_is_locked(dir))
+		return refuse_locked(host, dir);
 	if (!can_follow_dots(dir) || access(nearest(host, path), W_OK) != 0)
 		return newhost_fail(host,
 				    "cannot keep data in %s: %s; choose "
