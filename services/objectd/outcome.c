@@ -346,5 +346,6 @@ enum outcome outcome_judge(struct s3_request *request, CURLcode result)
 		return judge_refusal(request);
 	if (request->op == S3_LIST)
 		return judge_listing(request);
-	return request->op == S3_PUT ? judge_put(request) : judge_delete(request);
+	return request->op == S3_PUT ? judge_put(request)
+				     : judge_delete(request);
 }

@@ -38,9 +38,9 @@ void direct_init(struct direct *direct, int dir_fd)
 {
 	struct statfs fs;
 
-	*direct = (struct direct){
-		.is_unwanted = fstatfs(dir_fd, &fs) == 0 &&
-			       (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC};
+	*direct = (struct direct){.is_unwanted = fstatfs(dir_fd, &fs) == 0 &&
+						 (uint32_t)fs.f_type ==
+							 BTRFS_SUPER_MAGIC};
 }
 
 void direct_fini(struct direct *direct)

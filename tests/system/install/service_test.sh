@@ -84,6 +84,7 @@ ok "a boot that waited for systemd-timesyncd waits for raftfs" $?
 
 # --- fstab, whose last line has no newline
 ln -s place "$W/link"
+CR=$'\r'
 printf %s "/dev/sda1 /other ext4 nofail 0 0
   #conf /comment raftfs _netdev 0 0
 conf /a/ raftfs defaults,_netdev,nofail 0 0
@@ -92,8 +93,8 @@ conf /d fuse.raftfs-mount _netdev
 conf /t\\011b raftfs _netdev
 conf /back\\134slash raftfs _netdev
 conf /noted raftfs nofail # a remark
-conf /dos raftfs nofail 0 0"$'\r'"
-conf /unread raftfs nofail"$'\r'"
+conf /dos raftfs nofail 0 0$CR
+conf /unread raftfs nofail$CR
 conf $W/link raftfs _netdev
 conf /auto raftfs _netdev,x-systemd.automount
 conf /early raftfs defaults 0 0
