@@ -333,8 +333,7 @@ static void print_content(FILE *out, const struct unsent_inode *inode)
 	fputs("\n\t\tend; }; }", out);
 }
 
-/* setfattr(1) reads \ooo in a name as one byte, so a backslash needs that form.
- */
+/* setfattr(1) reads \ooo in a name as one byte, so a backslash becomes \134. */
 static void print_xattr(FILE *out, const struct unsent_step *step)
 {
 	fprintf(out, " &&\n\txattr %s '",
