@@ -346,6 +346,7 @@ def counterparts() -> Iterator[Job]:
     yield counterpart("deploy", "hosts/deploy", (), ("package",), native, part="")
     yield counterpart("journal", "hosts/journal", ("common/os/journal.c", "supervisor/streams.c"), ("package",), native,
                       part="")
+    yield counterpart("office", "hosts/office", (), ("package",), native, part="")
     yield counterpart("sysv", "hosts/sysv", ("contrib/sysv/",), ("package",), native, part="")
 
 

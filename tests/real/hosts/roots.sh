@@ -21,7 +21,7 @@ make_bare_root() {
 fill_cache() { # root
 	cp -a "$HOSTS/bare" "$1" && cp -a "$HOSTS/new" "$1/tmp/new" &&
 		chroot "$1" sh -ec 'apt-get update
-			apt-get install --download-only logrotate plocate /tmp/new/*.deb' &&
+			apt-get install --download-only fscrypt logrotate openssh-server plocate /tmp/new/*.deb' &&
 		rm -r "$1/tmp/new"
 }
 

@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../../.." || exit 2
 . tests/runner/jobs.sh
 LIMIT_S=3600 # the virtual machine may be emulated
 ALL_PARTS=(build earlier deploy upgrade portable objects boot late sick replace slips disks timer journal volumes csi
-	sysv timedated clock kernel)
+	alarms office sysv timedated clock kernel)
 
 # The parts after the builds mostly wait for hosts to boot and stop.
 run_parts() { # release
