@@ -96,7 +96,8 @@ comes timed "the run that a timer has lost"
 comes by-automount "a unit that needs an automount"
 comes by-unit "a unit that needs a mount unit with spaces and CRLF"
 comes step5 "and the units keep their order"
-wait_until 10 has_settled >/dev/null && for_each is_inactive nightly by-hand withdrawn srv-unused.mount >/dev/null
+wait_until 10 has_settled >/dev/null && for_each is_inactive nightly by-hand withdrawn >/dev/null &&
+	! is_active srv-unused.mount
 ok "what no unit has asked for stays stopped" $?
 
 # --- a restart of the mount during an outage, and another one by an impatient administrator
