@@ -59,7 +59,7 @@ static void on_tested(struct ev_loop *loop, ev_io *watcher, int events)
 }
 
 /* A tester that hangs must not keep the supervisor's locks and sockets. */
-[[noreturn]] static void run_tester(const char *data_dir, int pipe_fd)
+static _Noreturn void run_tester(const char *data_dir, int pipe_fd)
 {
 	struct node_disk_fault fault;
 
