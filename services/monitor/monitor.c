@@ -10,6 +10,7 @@
 
 #include "services/monitor/assets.h"
 #include "services/monitor/calls.h"
+#include "services/monitor/fault_log.h"
 #include "services/monitor/http.h"
 #include "services/monitor/overview.h"
 #include "services/monitor/survey.h"
@@ -22,6 +23,7 @@
 #include "common/os/refusals.h"
 #include "common/os/work.h"
 #include "common/units.h"
+#include "health/alarms.h"
 #include "proto/supervised.h"
 
 /* A survey answers requests for this long after its end. */
@@ -40,6 +42,7 @@ static struct {
 	int64_t fresh_until_raw_ns;
 	struct survey survey;
 	struct trend trend;
+	bool is_in_doubt; /* whether a fault has begun or ended */
 
 	bool recording; /* a thread owns the next three */
 	struct fault_history *history;
@@ -82,8 +85,11 @@ static void begin_record(void)
 
 static void restart_interval(void)
 {
-	monitor.interval.repeat =
-		(double)monitor.config.metrics.interval_ns / 1e9;
+	int64_t interval_ns = monitor.config.metrics.interval_ns;
+
+	if (monitor.is_in_doubt && interval_ns > ALARMS_STEP_NS)
+		interval_ns = ALARMS_STEP_NS;
+	monitor.interval.repeat = (double)interval_ns / 1e9;
 	ev_timer_again(monitor.loop, &monitor.interval);
 }
 
@@ -99,6 +105,7 @@ static void on_surveyed(struct work *work)
 	monitor.surveying = false;
 	monitor.fresh_until_raw_ns = clock_raw_ns() + FRESH_NS;
 	trend_add(&monitor.trend, &monitor.survey.nodes, monitor.survey.raw_ns);
+	monitor.is_in_doubt = fault_log_take(&monitor.survey);
 	restart_interval();
 	if (monitor.http != NULL)
 		http_refreshed(monitor.http);
