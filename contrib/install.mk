@@ -33,6 +33,13 @@ in_place     = sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; \
 	s|@VERSION@|$(VERSION)|; s|/usr/sbin|$(PREFIX)/sbin|; \
 	s| @RPATH@|$(if $(IN_USR),, -Wl$(comma)-rpath$(comma)$(LIBDIR))|'
 
+# The programs for alarms. "raftfs alarm" also finds them beside itself.
+ALARM_PROGRAMS := $(patsubst contrib/alarm/%,$B/%,$(wildcard contrib/alarm/*))
+$B/raftfs: | $(ALARM_PROGRAMS)
+$(ALARM_PROGRAMS): $B/%: contrib/alarm/% contrib/install.mk
+	@mkdir -p $(@D)
+	@sed 's|@VERSION@|$(VERSION)|' $< >$@ && chmod 755 $@
+
 # Only what the headers declare can be linked with.
 $B/libraftfs.so: client/lib/libraftfs.map
 $B/libraftfs.so: ALL_LDFLAGS += -Wl,--version-script=client/lib/libraftfs.map
@@ -52,6 +59,7 @@ install-bin: $(PROGRAMS) $(DAEMON_BINS) $(SHARED) $$(if $$(HAVE_BPF),$B/raftfs-b
 	$(INSTALL) -m 755 $(PROGRAMS) $(DESTDIR)$(PREFIX)/bin
 	$(INSTALL) -m 755 $(DAEMON_BINS) $(filter %/raftfs-bpf,$^) \
 		$(DESTDIR)$(PREFIX)/sbin
+	$(INSTALL) -D -m 755 -t $(D_LIBEXEC) $(ALARM_PROGRAMS)
 	$(INSTALL) -d $(D_HELPERS)
 	for helper in mount.raftfs umount.fuse.raftfs; do \
 		$(in_place) contrib/$$helper >$(D_HELPERS)/$$helper && \
@@ -127,7 +135,7 @@ install-doc:
 install-doc: install-systemd
 install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
-	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
+	for unit in raftfs.service raftfs-alarm.service raftfs-mounts.service raftfs-retry@.service \
 		raftfs-mounts-pre.service raftfs-mounts-pre.target \
 		raftfs-follower.service raftfs-time.service raftfs-time-set.service raftfs-time-wait.service \
 		raftfs-docker.service raftfs-docker.socket raftfs-podman.service \
@@ -140,6 +148,7 @@ install-systemd:
 		$(D_SYSTEMD)/plocate-updatedb.service.d/10-raftfs.conf
 	$(INSTALL) -d $(D_SYSTEMD)/raftfs.service.wants $(D_SYSTEMD)/podman-restart.service.wants
 	ln -sf ../raftfs-podman.service $(D_SYSTEMD)/podman-restart.service.wants
+	ln -sf ../raftfs-alarm.service $(D_SYSTEMD)/raftfs.service.wants
 	for job in raftfs-backup raftfs-snapshot; do \
 		$(in_place) contrib/systemd/$$job.service >$(D_SYSTEMD)/$$job.service && \
 		$(INSTALL) -m 644 contrib/systemd/$$job.timer $(D_SYSTEMD) && \

@@ -56,6 +56,9 @@ void checks_store(struct findings *found);
 /* checks_mounts.c: the mounts that use this node. */
 checks_of_node checks_mounts;
 
+/* checks_alarms.c: the programs that tell the owner of faults. */
+checks_of_node checks_alarms;
+
 /* checks_schedules.c: scheduled backups and snapshots. */
 void checks_schedules(struct findings *found);
 

@@ -1,6 +1,7 @@
 /* Finds schedules of backups and snapshots that have stopped working. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "health/checks.h"
 #include "health/usage_summary.h"
@@ -185,19 +186,24 @@ static void advise_run(const struct findings *found,
 		    step_before_run(failure), node, raftfs_on(found, node));
 }
 
-/* A backup may take half of its interval. */
+/* A backup, or its copy, may take half of its interval. */
+static bool is_overdue(const DistributedFs__Schedules *plan, int64_t age_ns)
+{
+	const int64_t every_ns = plan->backup_every_ns;
+
+	return age_ns - GRACE_NS > units_add_sat(every_ns, every_ns / 2);
+}
+
 static void check_backups(struct findings *found,
 			  const struct usage_summary *sum)
 {
 	const DistributedFs__Schedules *plan = sum->schedules;
 	const int64_t age_ns = age_of(sum, plan->backup_run_ns);
-	const int64_t every_ns = plan->backup_every_ns;
 	const bool has_failed = plan->backup_failure[0] != '\0';
 	char age[SHOW_SPAN_BYTES];
 
 	if (plan->backup_node[0] == '\0' || check_backup_place(found, plan) ||
-	    (!has_failed &&
-	     age_ns - GRACE_NS <= units_add_sat(every_ns, every_ns / 2)))
+	    (!has_failed && !is_overdue(plan, age_ns)))
 		return;
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_BACKUP_FAILING, plan->backup_node);
@@ -209,6 +215,35 @@ static void check_backups(struct findings *found,
 		SAY(fault->fault, "%s: no scheduled backup to %s for %s",
 		    plan->backup_node, dir_of(plan), show_span(age_ns, age));
 	advise_run(found, fault, plan);
+}
+
+static void check_offsite(struct findings *found,
+			  const struct usage_summary *sum)
+{
+	const DistributedFs__Schedules *plan = sum->schedules;
+	const char *node = plan->backup_node, *failure = plan->offsite_failure;
+	const int64_t age_ns =
+		age_of(sum, MAX(plan->offsite_ns, plan->offsite_since_ns));
+	char age[SHOW_SPAN_BYTES];
+
+	if (node[0] == '\0' || !sum->has_offsite ||
+	    (failure[0] == '\0' && !is_overdue(plan, age_ns)))
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_OFFSITE_FAILING, node);
+
+	if (failure[0] != '\0')
+		SAY(fault->fault, "%s: the copy to another site failed: %s",
+		    node, failure);
+	else
+		SAY(fault->fault, "%s: no copy to another site for %s", node,
+		    show_span(age_ns, age));
+	SAY(fault->next, "%son %s: %s backup schedule run",
+	    strcmp(failure, SCHEDULES_NO_OFFSITE_DIR) == 0
+		    ? "bring its programs back, or make it empty to end the "
+		      "copies; then "
+		    : "",
+	    node, raftfs_on(found, node));
 }
 
 static void check_chains(struct findings *found,
@@ -293,6 +328,7 @@ void checks_schedules(struct findings *found)
 	if (sum.schedules == NULL)
 		return;
 	check_backups(found, &sum);
+	check_offsite(found, &sum);
 	check_chains(found, sum.schedules);
 	check_shrinking(found, sum.schedules);
 	for (size_t i = 0; i < found->nodes->count; i++)

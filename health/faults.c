@@ -161,6 +161,11 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(MOUNT_STOPPED, WARNING,
 	     "each call on that mount fails with EIO; the cluster lacks its "
 	     "unsent changes, and synced data is safe"),
+	KIND(ALARM_FAILING, WARNING,
+	     "the next fault may be told late, or not at all"),
+	KIND(OFFSITE_FAILING, WARNING,
+	     "the loss of this site would cost all changes since the last "
+	     "copy"),
 };
 
 const struct fault_kind *faults_kind(enum fault_code code)

@@ -408,6 +408,7 @@ static void summarize_usage(const struct findings *found)
 	verdict->used_bytes = sum.used_bytes;
 	verdict->client_count = sum.client_count;
 	verdict->backup_age_ns = sum.backup_age_ns;
+	verdict->offsite_age_ns = sum.offsite_age_ns;
 	verdict->window_reach_ns = sum.window_reach_ns;
 	if (sum.schedules == NULL || found->leader == NULL)
 		return;
@@ -531,6 +532,23 @@ static void summarize_window(const struct findings *found)
 	tell(verdict, VERDICT_BACKUP, ", ", "shortened %s ago because %s",
 	     show_span(MAX(0, sum.now_ns - sum.window_shortened_ns), span),
 	     sum.window_shortened);
+}
+
+static void summarize_offsite(const struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+	const struct usage_summary sum = usage_summary_of(found->nodes);
+	char age[SHOW_SPAN_BYTES];
+
+	if (!sum.has_offsite || found->leader == NULL)
+		return;
+	if (sum.offsite_age_ns < 0)
+		tell(verdict, VERDICT_BACKUP, "; ",
+		     "no copy at another site yet");
+	else
+		tell(verdict, VERDICT_BACKUP, "; ",
+		     "the copy at another site is %s old",
+		     show_span(sum.offsite_age_ns, age));
 }
 
 /* The line names each code that is muted at present, once. */
@@ -692,7 +710,7 @@ static checks_of_node *const checks[] = {
 	checks_clock_quality, checks_clock_devices, checks_file_time,
 	checks_services,      checks_disk_errors,   checks_restarts,
 	checks_host_clock,    checks_mounts,	    checks_clones,
-	checks_disk_room,
+	checks_alarms,	      checks_disk_room,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,
@@ -742,4 +760,5 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	summarize_tolerance(&found);
 	summarize_mutes(verdict);
 	summarize_window(&found);
+	summarize_offsite(&found);
 }

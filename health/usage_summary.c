@@ -20,10 +20,19 @@ static void take_window(struct usage_summary *sum,
 					: NULL;
 }
 
+/* Returns -1 for a time of 0, which means never. */
+static int64_t age_of(int64_t now_ns, int64_t then_ns)
+{
+	if (then_ns <= 0)
+		return -1;
+	return now_ns > then_ns ? now_ns - then_ns : 0;
+}
+
 struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
 {
 	struct usage_summary sum = {.now_ns = nodes->wall_ns,
 				    .backup_age_ns = -1,
+				    .offsite_age_ns = -1,
 				    .window_reach_ns = -1};
 	uint64_t bytes_index = 0, tree_index = 0, schedules_index = 0;
 
@@ -53,12 +62,11 @@ struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
 			sum.schedules = storage->schedules;
 		}
 	}
-	const int64_t last_ns =
-		sum.schedules ? sum.schedules->last_backup_ns : 0;
-
-	if (last_ns > 0)
-		sum.backup_age_ns =
-			sum.now_ns > last_ns ? sum.now_ns - last_ns : 0;
+	if (sum.schedules == NULL)
+		return sum;
+	sum.backup_age_ns = age_of(sum.now_ns, sum.schedules->last_backup_ns);
+	sum.has_offsite = sum.schedules->offsite_since_ns != 0;
+	sum.offsite_age_ns = age_of(sum.now_ns, sum.schedules->offsite_ns);
 	return sum;
 }
 

@@ -12,6 +12,9 @@ struct usage_summary {
 	 * times. Without a leader, it is this host's wall time. */
 	int64_t now_ns;
 	int64_t backup_age_ns; /* age of the last backup; -1 if none is known */
+	/* The owner's programs copy the scheduled backups to another site. */
+	bool has_offsite;
+	int64_t offsite_age_ns; /* of the last backup that they have; or -1 */
 	/* How far back in time the cluster keeps past states of the file tree;
 	 * -1 if it keeps no such history. */
 	int64_t window_reach_ns;

@@ -192,6 +192,15 @@ void verdict_json_witnesses(struct json *json,
 		  witnesses->stopped[0] != '\0' ? witnesses->stopped : NULL);
 }
 
+/* A span below 0 is not known. */
+static void span_json(struct json *json, const char *key, int64_t span_ns)
+{
+	if (span_ns >= 0)
+		json_int(json, key, span_ns);
+	else
+		json_text(json, key, NULL);
+}
+
 void verdict_json_open(struct json *json, const struct verdict *verdict)
 {
 	static const char *const states[] = {
@@ -232,14 +241,9 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 		return;
 	json_uint(json, "used_bytes", verdict->used_bytes);
 	json_uint(json, "connected_clients", verdict->client_count);
-	if (verdict->backup_age_ns >= 0)
-		json_int(json, "backup_age_ns", verdict->backup_age_ns);
-	else
-		json_text(json, "backup_age_ns", NULL);
-	if (verdict->window_reach_ns >= 0)
-		json_int(json, "window_reach_ns", verdict->window_reach_ns);
-	else
-		json_text(json, "window_reach_ns", NULL);
+	span_json(json, "backup_age_ns", verdict->backup_age_ns);
+	span_json(json, "offsite_age_ns", verdict->offsite_age_ns);
+	span_json(json, "window_reach_ns", verdict->window_reach_ns);
 	json_text(json, "window_shortened",
 		  verdict->window_shortened[0] ? verdict->window_shortened
 					       : NULL);

@@ -61,12 +61,13 @@ struct verdict {
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* how many more voters may fail */
 	int64_t failure_pause_ns;    /* the result of catch_up_pause_ns() */
-	/* True if the next four fields are valid. They are copied from struct
+	/* True if the next five fields are valid. They are copied from struct
 	 * usage_summary, which describes them. */
 	bool knows_usage;
 	uint64_t used_bytes;
 	uint64_t client_count;
 	int64_t backup_age_ns;
+	int64_t offsite_age_ns;
 	int64_t window_reach_ns;
 	char window_shortened[VERDICT_TEXT_MAX]; /* "" if it has not been */
 	bool knows_room;

@@ -255,6 +255,8 @@ DistributedFs__SupervisorStatus *reports_supervisor(struct reports *reports)
 	if (status == NULL)
 		return NULL;
 	status->uptime_ns += passed_ns;
+	if (status->alarms != NULL)
+		status->alarms->age_ns += passed_ns;
 	for (size_t i = 0; i < status->n_children; i++)
 		if (status->children[i]->pid != 0)
 			status->children[i]->uptime_ns += passed_ns;

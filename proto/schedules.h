@@ -20,6 +20,7 @@
 #define SCHEDULES_LAST_BACKUP	SCHEDULES_PREFIX "last-backup"
 #define SCHEDULES_SNAPSHOT_PLAN SCHEDULES_PREFIX "snapshot-plan"
 #define SCHEDULES_SNAPSHOT_RUN	SCHEDULES_PREFIX "snapshot-run"
+#define SCHEDULES_OFFSITE_RUN	SCHEDULES_PREFIX "offsite-run"
 /* The attribute that records from which earlier cluster this one was made, and
  * how. storaged does not report it in its status. */
 #define SCHEDULES_ORIGIN SCHEDULES_PREFIX "origin"
@@ -53,6 +54,10 @@
 #define SCHEDULES_DISK_FULL "the disk is full"
 #define SCHEDULES_ROOT_FULL                                                    \
 	"a full backup would leave less than a tenth of the root disk free"
+
+/* A text for Schedules.offsite_failure. */
+#define SCHEDULES_NO_OFFSITE_DIR                                               \
+	"the directory backup.d beside raftfs.conf is missing"
 
 static inline bool schedules_is_foreign(const char *failure)
 {

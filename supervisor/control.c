@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "supervisor/alarm_report.h"
 #include "supervisor/crashes.h"
 
 /* A reply points to these until the next one. */
@@ -88,6 +89,7 @@ enum rfs_err supervisor_answer(void *ctx,
 		child_pointers[status_reply.n_children++] = child;
 	}
 	status_reply.children = child_pointers;
+	status_reply.alarms = alarm_report_get(now_ns);
 	status_reply.n_warnings = fill_warnings(supervisor);
 	status_reply.warnings = warning_pointers;
 	/* Without cgroups there is nothing to attach probes to. */

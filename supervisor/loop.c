@@ -23,6 +23,7 @@
 #include "common/config/ports.h"
 #include "common/os/process.h"
 #include "proto/sockets.h"
+#include "supervisor/alarm_report.h"
 #include "supervisor/children.h"
 #include "supervisor/crashes.h"
 #include "supervisor/deaths.h"
@@ -59,6 +60,21 @@ static void on_disk_changed(void *ctx)
 {
 	handouts_status(ctx);
 	tell_of_disk(ctx);
+}
+
+/* A report of alarms goes on to the other nodes at once. */
+static enum rfs_err answer(void *ctx,
+			   const DistributedFs__ControlRequest *request,
+			   DistributedFs__ControlReply *reply)
+{
+	if (request->kind != DISTRIBUTED_FS__CONTROL_KIND__CONTROL_ALARMS)
+		return supervisor_answer(ctx, request, reply);
+	const enum rfs_err err =
+		alarm_report_take(request->alarms, clock_raw_ns());
+
+	if (err == RFS_ERR_OK)
+		handouts_status(ctx);
+	return err;
 }
 
 static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
@@ -314,7 +330,7 @@ static enum rfs_err open_all(struct supervisor *supervisor)
 	snprintf(path, sizeof(path), "%s/%s", config->run_dir,
 		 SOCKETS_SUPERVISOR);
 	supervisor->control = control_server_new(supervisor->loop, path,
-						 supervisor_answer, supervisor);
+						 answer, supervisor);
 	if (supervisor->control == NULL)
 		return RFS_ERR_IO;
 	share_with_group(path, config->supervisor.user);

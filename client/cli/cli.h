@@ -50,7 +50,7 @@ typedef int cli_command(struct cli *cli, int argc, char **argv);
 cli_command command_history;
 cli_command command_du, command_chmod, command_chown;
 cli_command command_init, command_join, command_invite, command_client;
-cli_command command_undelete;
+cli_command command_undelete, command_alarm;
 cli_command command_leave, command_rekey;
 cli_command command_locks, command_sessions;
 cli_command command_mute, command_unmute, command_probes, command_objects,

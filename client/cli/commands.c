@@ -32,6 +32,7 @@ static const struct {
 	{"backup", command_backup, CLI_ADMINISTERS},
 	{"restore", command_restore, CLI_READS_FILES},
 	{"status", command_status, CLI_ADMINISTERS},
+	{"alarm", command_alarm, CLI_ADMINISTERS},
 	{"mute", command_mute, CLI_ADMINISTERS},
 	{"unmute", command_unmute, CLI_ADMINISTERS},
 	{"clock", command_clock, CLI_ADMINISTERS},

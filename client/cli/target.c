@@ -2,6 +2,7 @@
 #include "client/cli/target.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -117,6 +118,44 @@ int target_find(const struct cli *cli, struct collect_nodes *nodes)
 	if (S_ISSOCK(st.st_mode))
 		return from_sockets(where, nodes);
 	return from_config(where, nodes);
+}
+
+static bool is_file(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode);
+}
+
+bool target_try_config(const struct cli *cli, const char *name,
+		       struct config *config)
+{
+	const char *where = where_of(cli);
+	char path[PATH_MAX];
+
+	if (!is_file(where) && name != NULL) {
+		snprintf(path, sizeof(path), "%s/%s/raftfs.conf", where, name);
+		where = path;
+	}
+	return is_file(where) &&
+	       endpoints_node_config(where, NULL, config) == RFS_ERR_OK;
+}
+
+int target_load_config(const struct cli *cli, struct config *config)
+{
+	const char *where = where_of(cli);
+
+	if (!is_file(where)) {
+		fprintf(stderr,
+			"raftfs: %s is no configuration file; run this as root "
+			"on a node, or name its raftfs.conf with -c\n",
+			where);
+		return CLI_FAILED;
+	}
+	return endpoints_node_config(where, &config_errors_print, config) ==
+			       RFS_ERR_OK
+		       ? CLI_OK
+		       : CLI_FAILED;
 }
 
 bool target_find_lone_clock(const struct cli *cli, struct collect_nodes *nodes)

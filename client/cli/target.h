@@ -11,6 +11,16 @@
 RFS_MUST_USE int target_find(const struct cli *cli,
 			     struct collect_nodes *nodes);
 
+/* Loads the configuration of the selected node. `name` chooses among the nodes
+ * of a cluster directory, and may be NULL. Returns false if that gives no
+ * node's configuration. A failure is not printed. */
+bool target_try_config(const struct cli *cli, const char *name,
+		       struct config *config);
+/* Like target_try_config() without a name. Returns CLI_OK, or the exit code
+ * after printing the reason. */
+RFS_MUST_USE int target_load_config(const struct cli *cli,
+				    struct config *config);
+
 /* If the selected cluster is given by a configuration file that does not exist,
  * returns that file's path. Otherwise returns NULL. */
 const char *target_missing_config(const struct cli *cli);

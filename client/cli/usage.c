@@ -259,6 +259,15 @@ static const struct usage_command commands[] = {
 	 "--watch\trepeat every second\n" OPTION_JSON,
 	 "raftfs status\n"
 	 "raftfs status nodes --watch\n"},
+	{"alarm", "[mail ADDRESS | webhook URL | test | watch]",
+	 "tell the owner when a fault begins or ends; list who does",
+	 "mail ADDRESS\tlet this host send alarms by sendmail\n"
+	 "webhook URL\tlet this host post alarms as JSON, by curl\n"
+	 "test\tsend a test message by each program in /etc/raftfs/alarm.d\n"
+	 "watch\trun those programs for each alarm; raftfs-alarm.service does "
+	 "this\n" OPTION_JSON,
+	 "raftfs alarm mail admin@example.org\n"
+	 "raftfs alarm test\n"},
 	{"mute", "[[--for TIME] CODE [NODE]]",
 	 "let a known fault not count in status; list such mutes",
 	 "--for TIME\tend the mute after this time; else it lasts until "

@@ -119,7 +119,7 @@ _raftfs_offer() {
 	local cur=${typed[-1]} prev=${typed[-2]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
-		mute unmute quota undelete help init join leave rekey invite client objects scrub locks sessions
+		alarm mute unmute quota undelete help init join leave rekey invite client objects scrub locks sessions
 		status clock members leader log metrics keygen cluster config history snapshot'
 
 	COMPREPLY=()
@@ -215,6 +215,9 @@ _raftfs_offer() {
 		[[ $verb != re* ]] || _raftfs_snapshots
 		[[ $cur != /* ]] || _raftfs_paths
 		;;
+	alarm)
+		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'mail webhook test watch' -- "$cur")
+		;;
 	sessions)
 		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'list end' -- "$cur")
 		;;
@@ -233,7 +236,7 @@ _raftfs_offer() {
 			LINK_REFUSED PROTOCOL_MISMATCH DISK_FULL DISK_FILLING DISK_SLOW CHUNK_DISK_OUT CHECKPOINT_FAILING
 			DISK_FAILED LOG_DAMAGED STORAGE_DETACHED NODE_BEHIND COPIES_MISSING
 			DATA_LOST SCRUB_OVERDUE BACKUP_FAILING SNAPSHOTS_OVERDUE FILES_STOPPED
-			BACKUP_AT_RISK BACKUP_SHRUNK BACKUP_STALLED ONE_COPY
+			BACKUP_AT_RISK BACKUP_SHRUNK BACKUP_STALLED ONE_COPY OFFSITE_FAILING ALARM_FAILING
 			READS_FAILING WRITES_LOST NODE_WENT_BACK NODE_CLONED MOUNT_STOPPED
 			STATES_DIFFER STATE_UNCOMPARED STATE_REBUILDING STATE_REBUILT
 			CLOCK_HOLDOVER CLOCK_UNSYNCED UTC_LOST CLOCK_DRIFT FILE_TIME_WRONG

@@ -347,6 +347,8 @@ def counterparts() -> Iterator[Job]:
     yield counterpart("journal", "hosts/journal", ("common/os/journal.c", "supervisor/streams.c"), ("package",), native,
                       part="")
     yield counterpart("office", "hosts/office", (), ("package",), native, part="")
+    yield counterpart("boot-alarms", "hosts/alarms", ("client/cli/alarm/", "contrib/alarm/"), ("package",), native,
+                      part="")
     yield counterpart("sysv", "hosts/sysv", ("contrib/sysv/",), ("package",), native, part="")
 
 

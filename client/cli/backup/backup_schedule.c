@@ -16,6 +16,7 @@
 #include "client/cli/admin/members.h"
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_damage.h"
+#include "client/cli/backup/backup_offsite.h"
 #include "client/cli/backup/backup_owner.h"
 #include "client/cli/backup/backup_series.h"
 #include "client/cli/files/schedule.h"
@@ -403,8 +404,11 @@ static int fill_directory(struct cli *cli, const struct schedule_survey *survey,
 
 	failure = backup_series_add(cli, &order, dropped);
 	note_dropped(label_fd, dropped, order.now_ns);
-	return failure == NULL ? note_success(cli, survey)
-			       : note_failed_run(cli, survey, failure);
+	if (failure != NULL)
+		return note_failed_run(cli, survey, failure);
+	const int status = note_success(cli, survey);
+
+	return cli_worst(status, backup_offsite_run(cli, plan, order.now_ns));
 }
 
 /* A node without a quorum must not sign the label, or take it back. */
@@ -465,17 +469,18 @@ static bool is_due(const struct schedule_survey *survey)
 	return now.run.backup_failure[0] != '\0';
 }
 
-/* Between two backups, the timer only signs the label. */
-static void sign_directory(struct cli *cli,
-			   const struct schedule_survey *survey)
+/* Between two backups, the timer signs the label, and repeats a copy to another
+ * site that has failed. */
+static int tend_directory(struct cli *cli, const struct schedule_survey *survey)
 {
 	const DistributedFs__Schedules *plan = survey->sum.schedules;
 	const int fd = backup_label_open(plan->backup_dir, O_RDWR);
 	struct backup_label label;
+	int status = CLI_OK;
 	uint64_t lineage;
 
 	if (fd < 0)
-		return;
+		return status;
 	if (!cli->is_dry && backup_owner_has_quorum(&survey->nodes) &&
 	    !is_locked_by_other(fd) && backup_label_read(fd, &label) &&
 	    schedule_find_lineage(&survey->nodes, &lineage) &&
@@ -483,8 +488,10 @@ static void sign_directory(struct cli *cli,
 		sign_label(&label,
 			   find_here(&survey->nodes, plan->backup_node));
 		(void)backup_label_write_owner(fd, &label);
+		status = backup_offsite_run(cli, plan, plan->backup_run_ns);
 	}
 	close(fd);
+	return status;
 }
 
 int backup_schedule_run(struct cli *cli, bool if_due)
@@ -501,7 +508,7 @@ int backup_schedule_run(struct cli *cli, bool if_due)
 	if (is_mine && (!if_due || is_due(&survey))) {
 		status = run(cli, &survey);
 	} else if (is_mine) {
-		sign_directory(cli, &survey);
+		status = tend_directory(cli, &survey);
 	} else if (!if_due) {
 		fprintf(stderr, "raftfs: backup schedule run: this node has no "
 				"schedule; see: raftfs backup schedule show\n");
@@ -635,6 +642,7 @@ static void show_status(const struct cli *cli,
 	if (cli->json) {
 		open_plan(&json, plan);
 		put_positive(&json, "last_backup_ns", plan->last_backup_ns);
+		put_positive(&json, "offsite_ns", plan->offsite_ns);
 		json_text(&json, "fault", fault != NULL ? fault->fault : NULL);
 		json_text(&json, "next", fault != NULL ? fault->next : NULL);
 		json_text(&json, "warning",
@@ -659,6 +667,11 @@ static void show_status(const struct cli *cli,
 		       show_span(sum->backup_age_ns, age));
 	else
 		puts("last backup: none");
+	if (sum->offsite_age_ns >= 0)
+		printf("other site:  has the backup of %s ago\n",
+		       show_span(sum->offsite_age_ns, age));
+	else if (sum->has_offsite)
+		puts("other site:  has no backup yet");
 	show_running(NULL, &survey->nodes);
 	if (warns)
 		printf("warning:     %s\n", plan->backup_warning);
@@ -686,7 +699,9 @@ static int answer_status(const struct cli *cli,
 	*plan = now.run;
 	health_check(&survey->nodes, "", verdict);
 	for (size_t i = 0; i < verdict->fault_count; i++)
-		if (verdict->faults[i].code == FAULT_BACKUP_FAILING)
+		if (verdict->faults[i].code == FAULT_BACKUP_FAILING ||
+		    (verdict->faults[i].code == FAULT_OFFSITE_FAILING &&
+		     fault == NULL))
 			fault = &verdict->faults[i];
 	if (fault != NULL && fault->is_consequence)
 		memcpy(fault->next, verdict_cause(verdict, fault)->next,
@@ -1000,6 +1015,8 @@ int backup_schedule_set(struct cli *cli, const char *dir,
 	status = cli_open(cli);
 	if (status == CLI_OK && dir != NULL && strcmp(dir, "off") == 0) {
 		status = schedule_write(cli, SCHEDULES_BACKUP_PLAN, &none);
+		if (status == CLI_OK && survey.sum.has_offsite)
+			status = backup_offsite_forget(cli);
 	} else if (status == CLI_OK) {
 		DistributedFs__Schedules *old =
 			schedule_read(cli, SCHEDULES_BACKUP_PLAN);

@@ -167,7 +167,8 @@ function backupTile(data) {
     data.backup_age_ns === null ? toned("warning", "never") :
       toned(fails ? "warning" : "plain", `${age(data.backup_age_ns)} ago`),
     note(node ? [`Scheduled every ${age(every)} on ${node}`, fails && ", and failing"] :
-      ["No schedule: ", html("code", "raftfs backup schedule")]));
+      ["No schedule: ", html("code", "raftfs backup schedule")]),
+    data.offsite_age_ns !== null && note(`The copy at another site is ${age(data.offsite_age_ns)} old`));
 }
 
 // --- clients, volumes, quotas and snapshots ---

@@ -80,7 +80,7 @@ for_each view status:{nodes,history,raft} clock:{tracking,sources,sourcestats,se
 	json clock set now && has '.result == "set" and .to_ns - .from_ns - .by_ns < 1e4' &&
 	json log && json top --count 1 --interval 100ms &&
 	json metrics && has '.[] | .name == "raftfs_up" and .labels.node == "n1" and .value == 1' &&
-	silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&
+	json alarm && silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&
 	json scrub && json scrub status && silent scrub damaged
 ok "views" $?
 

@@ -14,7 +14,8 @@ mounts+=("$disk")
 
 follow() { # heading number: all these blocks are for n1
 	manual_block BACKUPS.md "$1" "$2" |
-		sed "s| /backup| $disk|; s|^raftfs|$B/raftfs -c $W/n1/raftfs.conf|" >"$W/recipe" &&
+		sed "s| /backup| $disk|; s|/etc/raftfs|$W/n1|; s|=sftp:.*|=$W/restic RESTIC_CACHE_DIR=$W/cache|
+			s|^raftfs|$B/raftfs -c $W/n1/raftfs.conf|" >"$W/recipe" &&
 		grep -qx '# on n1' "$W/recipe" && in_node 1 timeout 100 bash -e "$W/recipe" >"$W/out" 2>&1 </dev/null && return
 	cat "$W/out"
 	return 1
@@ -34,9 +35,9 @@ follow 'Get files back' 1 && grep -q '/home/ann/thesis/ch1' "$W/out" && has_home
 ok "deleted paths are found and restored" $?
 
 site='An encrypted copy at another site'
-export RESTIC_REPOSITORY=$W/restic RESTIC_PASSWORD_FILE=$W/password RESTIC_CACHE_DIR=$W/cache
+export RESTIC_REPOSITORY=$W/restic RESTIC_PASSWORD_FILE=$W/n1/restic.password RESTIC_CACHE_DIR=$W/cache
 echo test >"$RESTIC_PASSWORD_FILE" && restic -q init && follow "$site" 1 && ! grep -rqa secret "$W/restic" &&
-	find "$disk" -mindepth 1 -delete && follow "$site" 2 &&
+	on 1 status | grep -q 'the copy at another site is [0-9]* s old' && find "$disk" -mindepth 1 -delete && follow "$site" 2 &&
 	on 1 restore --only /home --into /fetched 2>/dev/null && has_home /fetched
 ok "the copy at another site is encrypted, and gives the files back" $?
 

@@ -30,6 +30,9 @@
 # The hosts have only the programs of the Essential packages, and of those that ours depend on.
 # PROGRAMS=DIR runs another build.
 
+# shellcheck source=tests/system/lib/alarms.sh
+. tests/system/lib/alarms.sh
+
 : "${DISASTERS:=lost dead full daemon empty ssd reinstalled rekeyed majority given-up all-old all-new}"
 : "${VICTIMS:=1 2 3}" "${PROGRAMS:=$B}"
 DATA_MIB=80
@@ -205,6 +208,18 @@ has_causes() {
 			join(",") | test($pattern))' "$W/status.$1"
 }
 
+# An alarm takes half a minute, so each disaster waits for one only once.
+is_alarmed() { # N CAUSE
+	[[ $layout$victim = three1 && -e $W/n$1/raftfs.conf ]] || return 0
+	rm -f "$W/alarms" "$W/n$1/raftfs.conf.alarms"
+	watch_alarms "$1" && wait_until 60 jq -es --arg cause "^$2\$" \
+		'any(.event == "begin" and .next != "" and ("\(.code) \(.node)" | test($cause)))' "$W/alarms"
+	local status=$?
+	unwatch_alarms "$1"
+	return $status
+}
+
+# The last of these hosts also sends the first cause as an alarm.
 shows() { # "N..." CAUSE...
 	local n
 	for n in $1; do
@@ -212,6 +227,7 @@ shows() { # "N..." CAUSE...
 		echo "host$n does not show ${*:2}, but: $(jq -c .faults "$W/status.$n")"
 		return 1
 	done
+	is_alarmed "$n" "$2"
 }
 
 names_disk() { jq -r '.faults[0].fault' "$W/status.$1" | grep -F "$W/n$victim/data ($device)"; } # N

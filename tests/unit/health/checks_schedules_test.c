@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/units.h"
 #include "health/checks.h"
 #include "proto/schedules.h"
 
@@ -102,9 +103,35 @@ static void no_advice_repeats_a_refused_command(void **state)
 		      "on n2: raftfs backup schedule run");
 }
 
+static void a_copy_at_another_site_becomes_overdue(void **state)
+{
+	const int64_t hour_ns = 3600 * NS_PER_SEC;
+
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		struct scene *scene = begin("n1", "");
+		const bool is_late = i % 2 == 1, has_one = i >= 2;
+		struct findings found = {.nodes = &scene->nodes,
+					 .verdict = &scene->verdict,
+					 .leader = &scene->leader};
+		const int64_t last_ns = (is_late ? 62 : 63) * hour_ns;
+
+		scene->nodes.wall_ns = scene->plan.backup_run_ns =
+			100 * hour_ns;
+		scene->plan.backup_every_ns = 24 * hour_ns;
+		scene->plan.offsite_since_ns = has_one ? hour_ns : last_ns;
+		scene->plan.offsite_ns = has_one ? last_ns : 0;
+		checks_schedules(&found);
+		assert_int_equal(verdict_has(&scene->verdict,
+					     FAULT_OFFSITE_FAILING, "n1"),
+				 is_late);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_copy_at_another_site_becomes_overdue),
 		cmocka_unit_test(a_witness_hands_the_schedule_to_a_data_node),
 		cmocka_unit_test(a_successor_that_lacks_the_node_names_another),
 		cmocka_unit_test(no_advice_repeats_a_refused_command),
