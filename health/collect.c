@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "client/lib/control.h"
+#include "common/config/node_dir.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/activity.h"
@@ -129,6 +130,7 @@ static void examine_disk(struct collect_node *node)
 	node->disk.error = 0;
 	if (node->supervisor_err != RFS_ERR_CLOSED || node->data_dir[0] == '\0')
 		return;
+	node->is_locked = node_dir_is_locked(node->data_dir);
 	node_disk_ask(node->data_dir, &node->disk);
 	if (node->disk.error != 0)
 		node_disk_device(node->disk.dir, node->device);

@@ -39,6 +39,7 @@ struct collect_node {
 	/* True if the Raft log is missing, so the supervisor would refuse to
 	 * start. */
 	bool lacks_log;
+	bool is_locked; /* no supervisor runs, and data_dir lacks its key */
 	/* What this process finds about data_dir; set only if no supervisor
 	 * has answered. `device` is that of disk.dir. */
 	struct node_disk_fault disk;

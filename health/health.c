@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/config/node_dir.h"
 #include "common/version.h"
 #include "health/capacity.h"
 #include "health/catch_up.h"
@@ -586,6 +587,15 @@ static bool judge_unanswered(struct findings *found)
 		SAY(fault->fault, "permission denied in %s", first->run_dir);
 		SAY(fault->next, "run it as root, or as a member of the group "
 				 "of supervisor.user");
+	} else if (nodes->count == 1 && first->is_locked) {
+		fault = findings_add(found, FAULT_NO_DAEMON, first->name);
+		SAY(fault->fault, "%s: %s " NODE_DIR_LOCKED, first->name,
+		    first->data_dir);
+		SAY(fault->next,
+		    "on %s, " NODE_DIR_UNLOCK
+		    "; then: systemctl reset-failed raftfs; systemctl restart "
+		    "raftfs",
+		    first->name);
 	} else if (nodes->count == 1 && first->lacks_log) {
 		fault = findings_add(found, FAULT_NO_DAEMON, first->name);
 		SAY(fault->fault,

@@ -59,7 +59,7 @@ ok "the disk has neither contents nor names in the clear" $?
 refuses_start() { journal 1 -u raftfs -b | grep -q 'encrypted and locked.*fscrypt unlock'; }
 boot 1 && wait_until 15 refuses_start && ! on 1 'systemctl -q is-active raftfs'
 ok "after a boot the node does not start, and names the unlock" $?
-says 1 . 'raftfs status' && ! grep 'does not have the log' "$W/out" &&
+says 1 'next: .*fscrypt unlock' 'raftfs status' && ! grep 'does not have the log' "$W/out" &&
 	says 1 'encrypted and locked' "$(on 2 'raftfs invite' | grep -o 'raftfs join.*') --replace" &&
 	on 2 'raftfs members' | grep -q n1
 ok "the locked disk is not taken for a lost one" $?
