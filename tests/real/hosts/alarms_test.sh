@@ -22,9 +22,11 @@ make_office() {
 		DEBIAN_FRONTEND=noninteractive chroot "$W/office" sh -ec '
 			apt-get install --no-install-recommends exim4-daemon-light curl; useradd admin; rm /usr/sbin/policy-rc.d'
 }
+sickdisk() { "$B/tests/system/programs/sickdisk" "$W/disk$1" "${@:2}"; } # N verb...
 new_disk() { # N
-	rm -f "$W/disk$1" && truncate -s 600m "$W/disk$1" && mkfs.ext4 -q -m 0 "$W/disk$1" && mkdir -p "$W/host$1/$DATA" &&
-		mount -o loop "$W/disk$1" "$W/host$1/$DATA" && mounts+=("$W/host$1/$DATA") && rmdir "$W/host$1/$DATA/lost+found"
+	local data=$W/host$1/$DATA
+	mkdir -p "$data" && truncate -s 600m "$W/disk$1" && mkfs.ext4 -q -b 4096 -m 0 "$W/disk$1" &&
+		sickdisk "$1" mount "$data" errors=remount-ro,noinit_itable && mounts+=("$data") && rmdir "$data/lost+found"
 }
 set_up() { # N
 	cp -a "$W/office" "$W/host$1" && offer_packages "$1" new && new_disk "$1" &&
@@ -109,9 +111,7 @@ rm "$W/host2/$DATA/filler"
 since=$SECONDS && expect 'ended: DISK_FULL on n2'
 settle 'warning: DISK_FULL on n2' 'ended: DISK_FULL on n2'
 
-# This is EXT4_IOC_SHUTDOWN: all further calls fail with EIO.
-must "the disk of n3 dies" python3 -c 'import fcntl, os, sys
-fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, (2).to_bytes(4, sys.byteorder))' "$W/host3/$DATA"
+must "the disk of n3 dies" sickdisk 3 die
 on 1 'echo more >/mnt/more; sync /mnt/more'
 since=$SECONDS && expect 'warning: DISK_FAILED on n3'
 replace_disk() { # the host stays on, so its disk is changed in its own namespace
