@@ -20,7 +20,7 @@ DATA=var/lib/raftfs
 make_office() {
 	cp -a "$HOSTS/fresh" "$W/office" && printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$W/office/usr/sbin/policy-rc.d" &&
 		DEBIAN_FRONTEND=noninteractive chroot "$W/office" sh -ec '
-			apt-get install --no-install-recommends exim4-daemon-light curl; useradd admin; rm /usr/sbin/policy-rc.d'
+			apt-get install --no-install-recommends exim4-daemon-light curl; useradd -m admin; rm /usr/sbin/policy-rc.d'
 }
 sickdisk() { "$B/tests/system/programs/sickdisk" "$W/disk$1" "${@:2}"; } # N verb...
 new_disk() { # N

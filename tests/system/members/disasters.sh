@@ -212,6 +212,7 @@ has_causes() {
 is_alarmed() { # N CAUSE
 	[[ $layout$victim = three1 && -e $W/n$1/raftfs.conf ]] || return 0
 	rm -f "$W/alarms" "$W/n$1/raftfs.conf.alarms"
+	# shellcheck disable=SC2016 # for jq
 	watch_alarms "$1" && wait_until 60 jq -es --arg cause "^$2\$" \
 		'any(.event == "begin" and .next != "" and ("\(.code) \(.node)" | test($cause)))' "$W/alarms"
 	local status=$?
