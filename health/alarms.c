@@ -71,11 +71,22 @@ struct alarm *alarms_add(struct alarms *alarms, enum fault_code code,
 	return alarm;
 }
 
-static bool is_news(const struct alarms *alarms,
+static bool is_lost_node(const struct verdict_fault *fault)
+{
+	return alarms_family(fault->code) == FAULT_NODE_DOWN;
+}
+
+/* The alarm about a lost majority names the lost nodes. */
+static bool is_news(const struct alarms *alarms, const struct verdict *verdict,
 		    const struct verdict_fault *fault)
 {
-	return alarms->takes_all || (!fault->muted && !fault->is_consequence &&
-				     fault->code != FAULT_DAEMON_RESTARTED);
+	if (alarms->takes_all)
+		return true;
+	if (is_lost_node(fault) && verdict->exit == CLI_NO_QUORUM &&
+	    !verdict_has(verdict, FAULT_FOUNDER_MISSING, ""))
+		return false;
+	return !fault->muted && !fault->is_consequence &&
+	       fault->code != FAULT_DAEMON_RESTARTED;
 }
 
 /* An alarm that is on stays on for any form of its fault. */
@@ -87,31 +98,25 @@ static const struct verdict_fault *find_fault(const struct alarms *alarms,
 		const struct verdict_fault *fault = &verdict->faults[i];
 
 		if (is_about(alarm, fault->code, fault->node) &&
-		    (alarm->is_on || is_news(alarms, fault)))
+		    (alarm->is_on || is_news(alarms, verdict, fault)))
 			return fault;
 	}
 	return NULL;
 }
 
-/* Would the verdict have a fault of this node, if there were one? */
+/* Would the verdict have the fault, if it were still there? Only a backup
+ * proves that a new schedule works. */
 static bool is_in_sight(const struct collect_nodes *nodes,
-			const struct verdict *verdict, const char *name)
+			const struct verdict *verdict,
+			const struct alarm *alarm)
 {
-	const struct collect_node *node = collect_named(nodes, name);
+	const struct collect_node *node = collect_named(nodes, alarm->node);
 
+	if (alarm->code == FAULT_BACKUP_FAILING && verdict->awaits_backup)
+		return false;
 	return verdict->has_topics && verdict->faults_dropped == 0 &&
 	       (node == NULL || (node->supervisor != NULL &&
 				 node->raft != NULL && node->storage != NULL));
-}
-
-static void describe(struct alarm *alarm, const struct verdict_fault *fault)
-{
-	alarm->code = fault->code;
-	alarm->is_muted = fault->muted;
-	SAY(alarm->fault, "%s", fault->fault);
-	SAY(alarm->files, "%s", fault->files);
-	SAY(alarm->effect, "%s", fault->effect);
-	SAY(alarm->next, "%s", fault->next);
 }
 
 static int64_t quiet_ns(const struct alarm *alarm)
@@ -126,11 +131,34 @@ static int64_t quiet_ns(const struct alarm *alarm)
 /* What one check says about one alarm. */
 struct sighting {
 	const struct verdict_fault *fault; /* NULL: it is absent */
+	const struct verdict *verdict;
 	bool is_in_sight;
+	bool has_left;	 /* its node is no member */
 	int64_t step_ns; /* since the previous check */
 	int64_t now_ns;
 	int64_t wall_ns;
 };
+
+static void describe(struct alarm *alarm, const struct sighting *sighting)
+{
+	const struct verdict_fault *fault = sighting->fault;
+	const struct verdict *verdict = sighting->verdict;
+	const char *before = "; no answer from ";
+
+	alarm->code = fault->code;
+	alarm->is_muted = fault->muted;
+	SAY(alarm->fault, "%s", fault->fault);
+	SAY(alarm->files, "%s", fault->files);
+	SAY(alarm->effect, "%s", fault->effect);
+	SAY(alarm->next, "%s", fault->next);
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		if (fault->code != FAULT_NO_QUORUM ||
+		    !is_lost_node(&verdict->faults[i]))
+			continue;
+		SAY_MORE(alarm->fault, "%s%s", before, verdict->faults[i].node);
+		before = ", ";
+	}
+}
 
 /* The first contradiction starts the count; it says nothing about the time
  * before it. */
@@ -146,6 +174,23 @@ static void turn(struct alarm *alarm, bool is_on)
 	alarm->doubt_ns = 0;
 }
 
+static void weigh(struct alarm *alarm, const struct sighting *sighting)
+{
+	if (sighting->fault->weight != alarm->new_weight) {
+		alarm->new_weight = sighting->fault->weight;
+		alarm->new_weight_ns = sighting->now_ns;
+	}
+	if (sighting->now_ns - alarm->new_weight_ns <
+	    MAX(quiet_ns(alarm), ALARMS_HOLD_NS))
+		return;
+	if (alarm->new_weight > alarm->weight) {
+		alarm->has_changed = alarm->is_worse = true;
+		alarm->worse_ns = alarm->new_weight_ns;
+		alarm->episodes++;
+	}
+	alarm->weight = alarm->new_weight;
+}
+
 static void check_while_on(struct alarm *alarm, const struct sighting *sighting)
 {
 	const struct verdict_fault *fault = sighting->fault;
@@ -153,7 +198,9 @@ static void check_while_on(struct alarm *alarm, const struct sighting *sighting)
 	if (fault != NULL) {
 		alarm->confirmed_ns = sighting->now_ns;
 		if (fault->code == alarm->code && !fault->is_consequence)
-			describe(alarm, fault);
+			describe(alarm, sighting);
+		if (!fault->muted && !fault->is_consequence)
+			weigh(alarm, sighting);
 	}
 	if (fault != NULL || !sighting->is_in_sight) {
 		alarm->doubt_ns = 0;
@@ -166,6 +213,7 @@ static void check_while_on(struct alarm *alarm, const struct sighting *sighting)
 		return;
 	turn(alarm, false);
 	alarm->ended_ns = sighting->now_ns;
+	alarm->has_left = sighting->has_left;
 }
 
 static void fade(struct alarm *alarm, const struct sighting *sighting)
@@ -191,7 +239,9 @@ static void check_while_off(struct alarm *alarm,
 	if (alarm->doubt_ns < ALARMS_HOLD_NS)
 		return;
 	turn(alarm, true);
-	describe(alarm, sighting->fault);
+	describe(alarm, sighting);
+	alarm->weight = alarm->new_weight = sighting->fault->weight;
+	alarm->is_worse = false;
 	alarm->episodes++;
 	alarm->began_wall_ns = alarm->first_seen_wall_ns;
 	alarm->confirmed_ns = sighting->now_ns;
@@ -210,6 +260,7 @@ void alarms_check(struct alarms *alarms, const struct collect_nodes *nodes,
 		  const struct verdict *verdict, int64_t now_ns)
 {
 	struct sighting sighting = {
+		.verdict = verdict,
 		.step_ns = MIN(now_ns - alarms->checked_ns, GAP_MAX_NS),
 		.now_ns = now_ns,
 		.wall_ns = nodes->wall_ns,
@@ -222,13 +273,15 @@ void alarms_check(struct alarms *alarms, const struct collect_nodes *nodes,
 		if (alarm->serial == 0)
 			continue;
 		sighting.fault = find_fault(alarms, alarm, verdict);
-		sighting.is_in_sight = is_in_sight(nodes, verdict, alarm->node);
+		sighting.is_in_sight = is_in_sight(nodes, verdict, alarm);
+		sighting.has_left = alarm->node[0] != '\0' &&
+				    collect_named(nodes, alarm->node) == NULL;
 		check_alarm(alarm, &sighting);
 	}
 	for (size_t i = 0; i < verdict->fault_count; i++) {
 		const struct verdict_fault *fault = &verdict->faults[i];
 
-		if (!is_news(alarms, fault) ||
+		if (!is_news(alarms, verdict, fault) ||
 		    alarms_find(alarms, fault->code, fault->node) != NULL)
 			continue;
 		struct alarm *alarm =
@@ -240,11 +293,17 @@ void alarms_check(struct alarms *alarms, const struct collect_nodes *nodes,
 	}
 }
 
+static bool is_in_doubt(const struct alarm *alarm)
+{
+	return alarm->serial != 0 &&
+	       (alarm->doubt_ns > 0 ||
+		(alarm->is_on && alarm->new_weight != alarm->weight));
+}
+
 bool alarms_are_in_doubt(const struct alarms *alarms)
 {
 	for (size_t i = 0; i < ALARMS_MAX; i++)
-		if (alarms->alarm[i].serial != 0 &&
-		    alarms->alarm[i].doubt_ns > 0)
+		if (is_in_doubt(&alarms->alarm[i]))
 			return true;
 	return false;
 }

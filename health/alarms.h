@@ -6,9 +6,10 @@
  *   seen --for ALARMS_HOLD_NS--> on --absent for its quiet time--> ended
  *                                 ^------- for ALARMS_HOLD_NS -------'
  *
- * The quiet time triples with each return of the fault, so a fault that comes
- * and goes stays on. A fault ends only while its node and a leader answer,
- * because the faults of a node that is away are not known.
+ * An alarm that is on begins again when its fault has become worse. The quiet
+ * time triples with each beginning, so a fault that comes and goes stays on. A
+ * fault ends only while its node and a leader answer, because the faults of a
+ * node that is away are not known.
  *
  * The functions do no I/O. All times without "wall" are of one steady clock.
  */
@@ -40,8 +41,17 @@ struct alarm {
 	bool is_muted;
 
 	bool is_on;
-	bool has_changed;  /* the last check has turned it on or off */
-	uint32_t episodes; /* how often it has been turned on */
+	bool has_changed;  /* it has begun or ended with the last check */
+	uint32_t episodes; /* how often it has begun */
+	bool has_left;	   /* it has ended, because its node is no member */
+	/* The fault's weight that has lasted, the present one, and since when
+	 * the fault has that one. */
+	uint64_t weight;
+	uint64_t new_weight;
+	int64_t new_weight_ns;
+	/* When the fault last became worse, if that has lasted. */
+	bool is_worse;
+	int64_t worse_ns;
 	/* How long the checks have contradicted `is_on`. */
 	int64_t doubt_ns;
 	int64_t first_seen_wall_ns; /* when the doubt about "off" began */

@@ -106,6 +106,18 @@ static bool in_its_clock(const struct pair *pair)
 	return on_its_node(pair) && among_the_clocks(pair);
 }
 
+/* A program that has failed needs its own repair. */
+static bool only_by_age(const struct pair *pair)
+{
+	return strcmp(pair->fault->part, CHECKS_PART_OVERDUE) == 0;
+}
+
+/* A single node has nowhere to fetch a copy from. */
+static bool without_peers(const struct pair *pair)
+{
+	return pair->found->size == 1;
+}
+
 /* --- the table --- */
 
 static const struct rule {
@@ -167,8 +179,10 @@ static const struct rule {
 	 CODES(LAGGING)},
 
 	/* the cluster */
-	{CODES(FAULT_BACKUP_FAILING), NULL, on_its_node,
+	{CODES(FAULT_BACKUP_FAILING), NULL, only_by_age,
 	 CODES(FAULT_OFFSITE_FAILING)},
+	{CODES(FAULT_DATA_LOST), NULL, without_peers,
+	 CODES(FAULT_COPIES_MISSING)},
 	{CODES(FAULT_FOUNDER_MISSING), NULL, anywhere, CODES(FAULT_NO_QUORUM)},
 	{CODES(FAULT_NO_QUORUM), NULL, anywhere,
 	 CODES(LAGGING, FAULT_DATE_GUESSED, FAULT_SNAPSHOTS_OVERDUE,

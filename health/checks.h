@@ -60,6 +60,7 @@ checks_of_node checks_mounts;
 checks_of_node checks_alarms;
 
 /* checks_schedules.c: scheduled backups and snapshots. */
+#define CHECKS_PART_OVERDUE "overdue" /* of a copy that has not failed */
 void checks_schedules(struct findings *found);
 
 /* checks_time.c: the cluster's clock, which also gives files their times, and

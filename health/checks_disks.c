@@ -260,23 +260,41 @@ static void add_full_witness(struct findings *found, const char *name)
 	    name);
 }
 
+static bool too_few_have_room(const struct findings *found)
+{
+	uint32_t full_count = 0;
+
+	if (found->verdict->witnesses.count > 0)
+		return found->verdict->witnesses.stopped[0] != '\0';
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+		full_count += raft != NULL && collect_disk_is_full(node) &&
+			      strcmp(raft->standing, "learner") != 0;
+	}
+	return found->alive <= found->size / 2 + full_count;
+}
+
 static const char *effect_of_full(const struct findings *found)
 {
 	if (found->verdict->witnesses.stopped[0] != '\0')
 		return FULL_EFFECT(found, "writers get ENOSPC, because too few "
 					  "running nodes have room; reads on "
 					  "this node may wait");
-	if (found->verdict->witnesses.count == 0 && found->alive < found->size)
+	if (too_few_have_room(found) && found->alive < found->size)
 		return FULL_EFFECT(
 			found,
-			"writers may wait for a node that is away, until their "
-			"timeout; reads on this node may wait");
+			"writes have stopped, because too few running nodes "
+			"have room; writers may wait for a node that is away, "
+			"until their timeout; reads on this node may wait");
 	return FULL_EFFECT(found, "reads on this node may wait until it has "
 				  "room; with a majority "
 				  "full, writes are refused (no space)");
 }
 
-void checks_disk(struct findings *found, const struct collect_node *node)
+static void check_room_and_speed(struct findings *found,
+				 const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const char *name = collect_name(node);
@@ -284,8 +302,6 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	char took[24];
 
-	check_chunk_disk(found, name, storage);
-	check_checkpoints(found, name, storage);
 	if (checks_cannot_log(found, name)) {
 		add_full_log(found, name);
 	} else if (collect_disk_is_full(node) &&
@@ -359,6 +375,21 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 		    raft->leader != 0 ? "the leader is sending them"
 				      : "bring a node back that has them");
 	}
+}
+
+void checks_disk(struct findings *found, const struct collect_node *node)
+{
+	struct verdict *verdict = found->verdict;
+
+	check_chunk_disk(found, collect_name(node), collect_storage(node));
+	check_checkpoints(found, collect_name(node), collect_storage(node));
+	const size_t at = verdict->fault_count;
+
+	check_room_and_speed(found, node);
+	if (verdict->fault_count > at &&
+	    verdict->faults[at].code == FAULT_DISK_FULL)
+		verdict->faults[at].weight =
+			too_few_have_room(found) || !majority_can_log(found);
 }
 
 void checks_disk_room(struct findings *found, const struct collect_node *node)
@@ -526,6 +557,9 @@ void checks_disk_errors(struct findings *found, const struct collect_node *node)
 	fault = findings_add(found, FAULT_DISK_ERRORS, collect_name(node));
 	SAY(fault->fault, "%s: disk errors since its start: %s",
 	    collect_name(node), list);
+	if (found->size == 1)
+		fault->effect = "no other node has a copy of damaged data; the "
+				"disk may be failing";
 	SAY(fault->next, "check the disk of %s: dmesg; smartctl -a DEVICE",
 	    collect_name(node));
 }

@@ -232,6 +232,7 @@ static void check_offsite(struct findings *found,
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_OFFSITE_FAILING, node);
 
+	SAY(fault->part, "%s", failure[0] != '\0' ? "" : CHECKS_PART_OVERDUE);
 	if (failure[0] != '\0')
 		SAY(fault->fault, "%s: the copy to another site failed: %s",
 		    node, failure);
@@ -327,6 +328,9 @@ void checks_schedules(struct findings *found)
 
 	if (sum.schedules == NULL)
 		return;
+	found->verdict->awaits_backup =
+		sum.schedules->backup_node[0] != '\0' &&
+		sum.schedules->last_backup_ns < sum.schedules->backup_run_ns;
 	check_backups(found, &sum);
 	check_offsite(found, &sum);
 	check_chains(found, sum.schedules);

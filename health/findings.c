@@ -43,6 +43,7 @@ struct verdict_fault *findings_add(struct findings *found, enum fault_code code,
 void findings_name_files(struct verdict_fault *fault, char *const *paths,
 			 size_t path_count, uint64_t file_count)
 {
+	fault->weight = file_count;
 	for (size_t i = 0; i < path_count; i++) {
 		char *word = quote_name(paths[i]);
 

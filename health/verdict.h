@@ -34,6 +34,9 @@ struct verdict_fault {
 	/* True if another fault of the verdict causes this one. Such a fault
 	 * has an empty `next`. */
 	bool is_consequence;
+	/* Rises when the fault gets worse under the same code: the number of
+	 * its files, or 1 for a disk that stops the cluster's writes. */
+	uint64_t weight;
 	char fault[VERDICT_TEXT_MAX];
 	/* The affected files, quoted as words for a shell; or "". */
 	char files[2 * VERDICT_TEXT_MAX];
@@ -70,6 +73,8 @@ struct verdict {
 	int64_t offsite_age_ns;
 	int64_t window_reach_ns;
 	char window_shortened[VERDICT_TEXT_MAX]; /* "" if it has not been */
+	/* The schedule has been set, and has made no backup since. */
+	bool awaits_backup;
 	bool knows_room;
 	char fullest[CONFIG_NAME_MAX]; /* the data node with the least room */
 	/* The free bytes on the node `fullest`. On a remote client, the free

@@ -26,7 +26,8 @@ static void log_change(const struct alarm *alarm)
 	snprintf(code, sizeof(code), "%s%s%s", faults_kind(alarm->code)->name,
 		 alarm->node[0] != '\0' ? " on " : "", alarm->node);
 	if (alarm->is_on)
-		log_unlimited(level_of(alarm), "%s has begun%s: %s%s%s", code,
+		log_unlimited(level_of(alarm), "%s has %s%s: %s%s%s", code,
+			      alarm->is_worse ? "become worse" : "begun",
 			      alarm->is_muted ? ", muted" : "", alarm->fault,
 			      alarm->next[0] != '\0' ? "; next: " : "",
 			      alarm->next);

@@ -28,6 +28,16 @@ static void add_row(struct alarm_message *message, const char *label,
 	SAY_MORE(message->text, "\n");
 }
 
+static const char *opening_of(const struct alarm *alarm, bool has_ended)
+{
+	if (!has_ended)
+		return alarm->is_worse ? "This fault has become worse.\n\n"
+				       : "";
+	return alarm->has_left ? "This fault has ended, because its node is no "
+				 "longer a member.\n\n"
+			       : "This fault has ended.\n\n";
+}
+
 static void describe(const struct alarm *alarm, bool has_ended,
 		     struct alarm_message *message)
 {
@@ -41,7 +51,7 @@ static void describe(const struct alarm *alarm, bool has_ended,
 		format_time(alarm->ended_wall_ns, message->ended);
 	SAY(code, "%s (%s)", faults_kind(alarm->code)->name,
 	    faults_severity_name(alarm->code));
-	SAY(message->text, "%s", has_ended ? "This fault has ended.\n\n" : "");
+	SAY(message->text, "%s", opening_of(alarm, has_ended));
 	add_row(message, "fault:", alarm->fault);
 	add_row(message, "files:", alarm->files);
 	if (!has_ended) {
@@ -90,7 +100,8 @@ void alarm_message_make(const struct config *config, enum relay_event event,
 			{"fault", alarm ? alarm->fault : ""},
 			{"files", alarm ? alarm->files : ""},
 			{"effect", alarm ? alarm->effect : ""},
-			{"next", alarm && event == RELAY_BEGIN ? alarm->next : ""},
+			{"next",
+			 alarm && event == RELAY_BEGIN ? alarm->next : ""},
 			{"began", message->began},
 			{"ended", message->ended},
 			{"status", status},

@@ -2,15 +2,24 @@
  * ages, so that they mean the same on another host and after a boot. */
 #include "client/cli/alarm/alarm_state.h"
 
-#include <stdlib.h>
+#include <fcntl.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "common/bytes.h"
 #include "common/check.h"
-#include "common/os/directory.h"
+#include "common/crc32c.h"
 #include "health/findings.h"
 #include "proto/alarm_status.h"
 
-#define FILE_BYTES_MAX (1 << 20)
+/* The file has the length and the CRC32C of an AlarmState, and then that
+ * message. It has room for the largest one, and is overwritten in place, so
+ * that a full disk can be remembered too. */
+#define FILE_BYTES (256 * 1024)
+#define HEAD_BYTES 8
+_Static_assert(sizeof(struct alarm_state) < FILE_BYTES, "room for all");
+
+static uint8_t image[FILE_BYTES];
 
 /* The last result of make_status() points into this. */
 static struct {
@@ -92,12 +101,36 @@ static void pack_alarm(const struct alarm *alarm, int64_t now_ns,
 	saved->next = (char *)alarm->next;
 	saved->is_on = alarm->is_on;
 	saved->episodes = alarm->episodes;
+	saved->weight = alarm->weight;
 	saved->doubt_ns = alarm->doubt_ns;
 	saved->first_seen_wall_ns = alarm->first_seen_wall_ns;
 	saved->began_wall_ns = alarm->began_wall_ns;
 	saved->ended_wall_ns = alarm->ended_wall_ns;
 	saved->confirmed_age_ns = now_ns - alarm->confirmed_ns;
 	saved->ended_age_ns = now_ns - alarm->ended_ns;
+}
+
+static bool write_file(const char *path, const DistributedFs__AlarmState *file)
+{
+	CHECK(distributed_fs__alarm_state__get_packed_size(file) <=
+	      FILE_BYTES - HEAD_BYTES);
+	const size_t bytes =
+		distributed_fs__alarm_state__pack(file, image + HEAD_BYTES);
+	const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	struct writer head;
+
+	if (fd < 0)
+		return false;
+	writer_init(&head, image, HEAD_BYTES);
+	writer_u32le(&head, (uint32_t)bytes);
+	writer_u32le(&head, crc32c(0, image + HEAD_BYTES, bytes));
+	(void)posix_fallocate(fd, 0, FILE_BYTES);
+	const bool is_written = write(fd, image, HEAD_BYTES + bytes) ==
+					(ssize_t)(HEAD_BYTES + bytes) &&
+				fdatasync(fd) == 0;
+
+	close(fd);
+	return is_written;
 }
 
 bool alarm_state_save(const struct alarm_state *state, const char *path,
@@ -117,16 +150,7 @@ bool alarm_state_save(const struct alarm_state *state, const char *path,
 		pack_alarm(each, now_ns, &alarm[slot]);
 		alarms[file.n_alarms++] = &alarm[slot];
 	}
-	uint8_t *image =
-		malloc(distributed_fs__alarm_state__get_packed_size(&file));
-	const bool is_saved =
-		image != NULL &&
-		directory_replace_file(
-			path, image,
-			distributed_fs__alarm_state__pack(&file, image)) == 0;
-
-	free(image);
-	return is_saved;
+	return write_file(path, &file);
 }
 
 static void unpack_alarm(const DistributedFs__SavedAlarm *saved,
@@ -145,6 +169,7 @@ static void unpack_alarm(const DistributedFs__SavedAlarm *saved,
 	SAY(alarm->next, "%s", saved->next);
 	alarm->is_on = saved->is_on;
 	alarm->episodes = saved->episodes;
+	alarm->weight = alarm->new_weight = saved->weight;
 	alarm->doubt_ns = saved->doubt_ns;
 	alarm->first_seen_wall_ns = saved->first_seen_wall_ns;
 	alarm->began_wall_ns = saved->began_wall_ns;
@@ -155,17 +180,22 @@ static void unpack_alarm(const DistributedFs__SavedAlarm *saved,
 
 static DistributedFs__AlarmState *read_file(const char *path)
 {
-	uint8_t *image = malloc(FILE_BYTES_MAX);
-	FILE *in = fopen(path, "re");
-	DistributedFs__AlarmState *file = NULL;
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct reader in;
 
-	if (image != NULL && in != NULL)
-		file = distributed_fs__alarm_state__unpack(
-			NULL, fread(image, 1, FILE_BYTES_MAX, in), image);
-	if (in != NULL)
-		fclose(in);
-	free(image);
-	return file;
+	if (fd < 0)
+		return NULL;
+	const ssize_t got = read(fd, image, FILE_BYTES);
+
+	close(fd);
+	reader_init(&in, image, (size_t)MAX(got, 0));
+	const uint32_t bytes = reader_u32le(&in), crc = reader_u32le(&in);
+	const uint8_t *packed = reader_take(&in, bytes);
+
+	return packed != NULL && crc32c(0, packed, bytes) == crc
+		       ? distributed_fs__alarm_state__unpack(NULL, bytes,
+							     packed)
+		       : NULL;
 }
 
 void alarm_state_load(struct alarm_state *state, const char *path,

@@ -17,7 +17,7 @@ struct alarm_state {
 DistributedFs__AlarmStatus *alarm_state_report(const struct alarm_state *state,
 					       int64_t now_ns);
 
-/* Replaces the file. Returns false and sets errno if that fails. */
+/* Writes the file. Returns false and sets errno if that fails. */
 bool alarm_state_save(const struct alarm_state *state, const char *path,
 		      int64_t now_ns, int64_t wall_ns);
 

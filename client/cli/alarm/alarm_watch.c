@@ -187,7 +187,8 @@ static void save_state(int64_t now_ns)
 					       now_ns, clock_wall_ns());
 
 	if (!is_saved && !watch.is_unsaved)
-		log_warn("cannot write %s: %s; a restart may repeat alarms",
+		log_warn("cannot write %s: %s; a restart may repeat an alarm, "
+			 "or omit its end",
 			 watch.state_path, strerror(errno));
 	watch.is_unsaved = !is_saved;
 }

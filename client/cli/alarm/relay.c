@@ -38,9 +38,10 @@ void relay_merge(struct relay *relay, struct alarms *alarms,
 		struct relay_told *told =
 			told_of(relay, alarms, (size_t)(alarm - alarms->alarm));
 
-		/* The same event may be the echo of this host's own report. */
-		if (told->event == event ||
-		    (told->event != RELAY_NOTHING && told_ns <= told->told_ns))
+		/* The same event may be the echo of a known message. */
+		if (told->event != RELAY_NOTHING &&
+		    told_ns - told->told_ns <=
+			    (told->event == event ? ALARMS_HOLD_NS / 2 : 0))
 			continue;
 		told->event = event;
 		told->told_ns = told_ns;
@@ -86,6 +87,9 @@ static enum relay_event find_owed(const struct relay *relay,
 {
 	if (alarm->serial == 0 || alarm->episodes == 0)
 		return RELAY_NOTHING;
+	if (told->event == RELAY_BEGIN && alarm->is_worse &&
+	    told->told_ns < alarm->worse_ns)
+		return RELAY_BEGIN;
 	if (told->event == RELAY_BEGIN)
 		return !alarm->is_on && (told->is_own ||
 					 told->told_ns < alarm->ended_ns)

@@ -504,9 +504,10 @@ static bool is_whole_stream(const char *operand)
 			   "the stream is empty; check the command that "
 			   "writes it");
 	else if (!is_whole && packed != NULL)
-		backup_say(operand, packed,
-			   "unpack the stream first, as in: age -d FILE | "
-			   "raftfs ...");
+		backup_say(
+			operand, packed,
+			"unpack the stream first, as in: age -d -i KEY FILE | "
+			"raftfs ...");
 	else if (!is_whole)
 		backup_say(operand, "not used",
 			   "the stream is cut off, damaged, or no backup; to "

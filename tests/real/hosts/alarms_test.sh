@@ -120,12 +120,28 @@ replace_disk() { # the host stays on, so its disk is changed in its own namespac
 }
 must "n3 gets a new disk" replace_disk
 since=$SECONDS && expect 'ended: DISK_FAILED on n3'
-settle 'warning: DISK_FAILED on n3' 'ended: DISK_FAILED on n3'
+# Without its raftd, n3 cannot hear that n1 has told.
+settle 'warning: DISK_FAILED on n3' 'warning: DISK_FAILED on n3' 'ended: DISK_FAILED on n3'
 
 since=$SECONDS && power_off 2 && on 3 'systemctl stop raftfs' && expect 'critical: NO_QUORUM'
 must "the majority returns" power_on 2
 on 3 'systemctl start raftfs'
 since=$SECONDS && expect 'ended: NO_QUORUM'
-settle {critical,ended}': NO_QUORUM' {warning,ended}': NODE_DOWN on n'{2,3}
+mails | grep -q '^fault: .*no answer from n2, n3'
+ok "the mail names the lost nodes" $?
+settle {critical,ended}': NO_QUORUM'
 on 2 'grep -q more /mnt/more'
 ok "the line of fstab has mounted at boot" $?
+
+# All copies of a file are lost.
+ODD_NAME=$'/it\'s "a"\n$(touch ran) `touch ran`'
+printf %s "$ODD_NAME" >"$W/host1/root/name"
+lose_chunk() { on "$1" "find /$DATA -path '*chunks*' -type f -size +680k -size -720k -print -delete | grep ."; } # N
+must "a file with an odd name is written" on 1 'head -c 700k /dev/urandom | raftfs put - "$(cat name)"; raftfs scrub'
+must "its copies are deleted" for_each lose_chunk 1 2 3
+on 1 'raftfs scrub' >/dev/null 2>&1
+since=$SECONDS && expect 'warning: DATA_LOST.*'
+word=$(mails | sed -n 's/^files: *//p' | head -n 1)
+[ "$(cd "$W" && bash -c "printf %s $word")" = "$ODD_NAME" ] && jq -r .files "$W/posts" | grep -qxF "$word" &&
+	! find "$W" -xdev -maxdepth 3 -name ran | grep .
+ok "its name arrives as text: $word" $?

@@ -30,11 +30,15 @@ on 1 alarm mail "o'hara@example.org,\$(x)" && [ "$(stat -c %a "$W/n1/alarm.d/mai
 	grep -qxF "To: o'hara@example.org,\$(x)" "$W/mail" && grep -qx 'Subject: raftfs system-test: test from n1' "$W/mail"
 ok "a test reaches sendmail, and says that nothing watches yet" $?
 rm "$W/n1/alarm.d/mail"
-watch_alarms 1 2 3
+mkdir "$W/state" && mount -t tmpfs -o size=1m disk "$W/state" || exit 1
+mounts+=("$W/state")
+watch_second() { STATE_DIRECTORY=$W/state watch_alarms 2; }
+watch_alarms 1 3 && watch_second
 wait_until 20 lists 'n1: file n2: file n3: file' && on 2 alarm test && [ "$(alarms)" = 'test  n2' ] && : >"$W/alarms"
 ok "each node lists the programs of all" $?
 
-# --- n1 would have told, and the web hook of n3 reaches no server
+# --- n1 would have told, the disk of n2's watcher is full, and the web hook of n3 reaches no server
+wait_until 10 test -s "$W/state/state" && ! cat /dev/zero >"$W/state/filler" 2>/dev/null || exit 1
 crash 1
 on 3 alarm webhook 'http://127.0.0.1:9/secret'
 wait_until 60 has_alarm 'begin NODE_DOWN.n1'
@@ -49,7 +53,10 @@ said 'the alarm program "webhook" failed with exit status 7' && ! grep secret "$
 ok "the status names the program, and not its URL" $?
 rm "$W/n3/alarm.d/webhook"
 
-unwatch_alarms 2 && watch_alarms 2
+unwatch_alarms 2
+grep -qa NODE_DOWN "$W/state/state"
+ok "a full disk takes the watcher's state" $?
+watch_second
 start 1
 wait_until 60 has_alarm 'end NODE_DOWN.n1' && wait_until 30 logs 2 'warn: NODE_DOWN on n1 has ended after'
 ok "the repair is told and logged, also after a restart of the watcher" $?

@@ -181,6 +181,58 @@ static void a_flapping_link_is_told_but_does_not_flood(void **state)
 	}
 }
 
+static void a_fault_that_stays_worse_begins_again(void **state)
+{
+	struct verdict_fault *fault = add(FAULT_DATA_LOST, "");
+
+	(void)state;
+	fault->weight = 2;
+	pass(30);
+	fault->weight = 3;
+	pass(21);
+	fault->weight = 2;
+	pass(600);
+	assert_int_equal(begins, 1);
+	fault->weight = 3;
+	pass(30);
+	assert_int_equal(begins, 2);
+	for (int minute = 0; minute < 1440; minute++, fault->weight++)
+		pass(60);
+	pass(3606);
+	assert_in_range(begins, 3, 5);
+	assert_int_equal(alarms.alarm[0].weight, fault->weight);
+}
+
+static void a_lost_majority_is_one_alarm(void **state)
+{
+	(void)state;
+	add(FAULT_NODE_DOWN, "n2");
+	add(FAULT_NODE_SILENT, "n3");
+	add(FAULT_NO_QUORUM, "");
+	verdict.exit = CLI_NO_QUORUM;
+	pass(600);
+	assert_int_equal(begins, 1);
+	assert_string_equal(alarms.alarm[0].fault, "; no answer from n2, n3");
+	verdict.fault_count = 1;
+	verdict.exit = CLI_FAILED;
+	pass(30);
+	assert_true(begins == 2 && ends == 1);
+}
+
+static void only_a_backup_ends_a_failure_of_backups(void **state)
+{
+	(void)state;
+	add(FAULT_BACKUP_FAILING, "n1");
+	pass(30);
+	verdict.fault_count = 0;
+	verdict.awaits_backup = true;
+	pass(600);
+	assert_int_equal(ends, 0);
+	verdict.awaits_backup = false;
+	pass(18);
+	assert_int_equal(ends, 1);
+}
+
 static void ended_alarms_make_room_for_new_ones(void **state)
 {
 	char name[8];
@@ -207,6 +259,9 @@ int main(void)
 		TEST(the_stages_of_one_failure_are_one_alarm),
 		TEST(a_fault_out_of_sight_has_not_ended),
 		TEST(a_flapping_link_is_told_but_does_not_flood),
+		TEST(a_fault_that_stays_worse_begins_again),
+		TEST(a_lost_majority_is_one_alarm),
+		TEST(only_a_backup_ends_a_failure_of_backups),
 		TEST(ended_alarms_make_room_for_new_ones),
 	};
 

@@ -645,6 +645,26 @@ static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
 	assert_non_null(strstr(verdict.line, "clock UNSYNCED"));
 }
 
+static void a_full_disk_is_worse_once_it_stops_the_writes(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.nodes.node[1].storage->storage->disk_full = true;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.faults[0].code, FAULT_DISK_FULL);
+	assert_int_equal(verdict.faults[0].weight, 0);
+	s.nodes.node[2].supervisor = s.nodes.node[2].timesync = NULL;
+	s.nodes.node[2].raft = s.nodes.node[2].storage = NULL;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.faults[1].code, FAULT_DISK_FULL);
+	assert_int_equal(verdict.faults[1].weight, 1);
+	assert_non_null(
+		strstr(verdict.faults[1].effect, "writes have stopped"));
+}
+
 static void a_node_without_evidence_of_its_data_is_not_healthy(void **state)
 {
 	DistributedFs__CopiesStatus copies =
@@ -1869,6 +1889,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_dead_node_is_no_fault_of_the_other_clocks),
+		cmocka_unit_test(a_full_disk_is_worse_once_it_stops_the_writes),
 		cmocka_unit_test(
 			a_node_without_evidence_of_its_data_is_not_healthy),
 		cmocka_unit_test(a_healthy_cluster_takes_one_line),

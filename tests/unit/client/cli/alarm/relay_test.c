@@ -30,6 +30,7 @@ static struct host {
 
 static int64_t now_sec;
 static bool has_fault;
+static uint64_t weight;
 static char told[256]; /* such as "B1E2": the event, and the sender */
 static int64_t told_sec;
 
@@ -90,6 +91,7 @@ static void check(struct host *host)
 		nodes.node[nodes.count - 1].supervisor = &replies[i];
 	}
 	host->asked_ns = clock_of(host);
+	verdict.faults[0].weight = weight;
 	verdict.fault_count = has_fault && !host->is_blind;
 	alarms_check(&host->state.alarms, &nodes, &verdict, host->asked_ns);
 	relay_hear(host->state.relay, &host->state.alarms, &nodes,
@@ -170,6 +172,18 @@ static void the_first_host_tells_each_message(void **state)
 	turn_fault(false, 600);
 	turn_fault(true, 600);
 	assert_string_equal(told, "B1E1B1");
+}
+
+static void one_host_tells_that_a_fault_is_worse(void **state)
+{
+	(void)state;
+	turn_fault(true, 600);
+	weight++;
+	pass(600);
+	reboot(&hosts[0], 60);
+	pass(600);
+	turn_fault(false, 600);
+	assert_string_equal(told, "B1B1E1");
 }
 
 static void another_host_ends_what_a_lost_one_began(void **state)
@@ -352,6 +366,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, reset, drop_reports)
 	const struct CMUnitTest tests[] = {
 		TEST(the_first_host_tells_each_message),
+		TEST(one_host_tells_that_a_fault_is_worse),
 		TEST(another_host_ends_what_a_lost_one_began),
 		TEST(a_reboot_repeats_and_omits_nothing),
 		TEST(a_watcher_that_keeps_restarting_still_tells),
