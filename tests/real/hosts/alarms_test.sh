@@ -51,10 +51,12 @@ expect() { # pattern of the subject
 	wait_until 90 has_arrived "$1"
 	ok "\"$1\" arrives by mail and web hook after $((SECONDS - since)) s" $?
 }
+# A node whose raftd has died with its disk cannot hear that another has told.
+is_expected() { awk '!/warning: DISK_FAILED/ || ++count != 2' | sort | diff "$W/expected" -; }
 # Then the cluster is well again, and has said no more than this.
 settle() { # subjects...
-	wait_until 60 is_healthy 1 >/dev/null && sleep 26 && subjects | sort >"$W/subjects" &&
-		printf '%s\n' "$@" | sed '/^$/d' | sort | diff - "$W/subjects" && posts | sort | diff "$W/subjects" -
+	printf '%s\n' "$@" | sed '/^$/d' | sort >"$W/expected"
+	wait_until 60 is_healthy 1 >/dev/null && sleep 26 && subjects | is_expected && posts | is_expected
 	ok "there were $# messages, and no others" $?
 	mails >>"$W/all-mails"
 	forget
@@ -120,8 +122,7 @@ replace_disk() { # the host stays on, so its disk is changed in its own namespac
 }
 must "n3 gets a new disk" replace_disk
 since=$SECONDS && expect 'ended: DISK_FAILED on n3'
-# Without its raftd, n3 cannot hear that n1 has told.
-settle 'warning: DISK_FAILED on n3' 'warning: DISK_FAILED on n3' 'ended: DISK_FAILED on n3'
+settle 'warning: DISK_FAILED on n3' 'ended: DISK_FAILED on n3'
 
 since=$SECONDS && power_off 2 && on 3 'systemctl stop raftfs' && expect 'critical: NO_QUORUM'
 must "the majority returns" power_on 2

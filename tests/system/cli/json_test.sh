@@ -5,6 +5,8 @@
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
+# shellcheck source=tests/system/lib/alarms.sh
+. tests/system/lib/alarms.sh
 
 # Runs a form on $host. Its exit status must match $exits.
 run() { # command args...
@@ -38,6 +40,14 @@ silent mkdir /d && silent put "$SELF" /d/f && silent cp /d/f /g && silent mv /g 
 	json ls /d && json stat /i && json df && json du && data cat /i && data lock /i cat "$SELF" &&
 	silent quota set /d files=99 && json quota list && silent quota clear /d
 ok "files" $?
+
+echo 'alarm watch' >>"$W/covered"
+json alarm mail root && json alarm webhook http://127.0.0.1/ && rm "$W"/n1/alarm.d/* && watch_alarms 1 &&
+	json alarm test && json alarm && has '.node == "n1"'
+status=$?
+unwatch_alarms 1
+[ $status = 0 ] && [ ! -s "$W/watcher1.out" ]
+ok "alarms" $?
 
 json locks && json sessions list && elsewhere system/sessions/who_test.sh sessions end
 ok "holders" $?
@@ -80,7 +90,7 @@ for_each view status:{nodes,history,raft} clock:{tracking,sources,sourcestats,se
 	json clock set now && has '.result == "set" and .to_ns - .from_ns - .by_ns < 1e4' &&
 	json log && json top --count 1 --interval 100ms &&
 	json metrics && has '.[] | .name == "raftfs_up" and .labels.node == "n1" and .value == 1' &&
-	json alarm && silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&
+	silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&
 	json scrub && json scrub status && silent scrub damaged
 ok "views" $?
 

@@ -13,7 +13,8 @@ watch_alarms() { # N...
 	touch "$W/alarms"
 	for n in "$@"; do
 		printf '#!/bin/sh\ncat >>%s\n' "$W/alarms" | install -D -m 700 /dev/stdin "$W/n$n/alarm.d/file"
-		"$ON" "$n" setpriv --pdeathsig TERM "$B/raftfs" -c "$W/n$n/raftfs.conf" alarm watch >>"$W/watcher$n.log" 2>&1 &
+		"$ON" "$n" setpriv --pdeathsig TERM "$B/raftfs" -c "$W/n$n/raftfs.conf" alarm watch --json \
+			>>"$W/watcher$n.out" 2>>"$W/watcher$n.log" &
 		watcher_pid[$n]=$!
 	done
 }
