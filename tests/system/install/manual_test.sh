@@ -45,6 +45,7 @@ reason() { # command
 			echo "no /dev/fuse"
 		fi
 		;;
+	*'alarm test') echo "it would send a mail to the example's address; tests/real/hosts/alarms_test.sh runs it" ;;
 	*--foreground*) echo "it would run for ever, on the example's addresses" ;;
 	*/sys/fs/bpf/*)
 		[ -e "$W/main/n1/run/probes/rtt_sync" ] || echo "no probes are loaded"
