@@ -151,8 +151,6 @@ static void add_unreachable(struct findings *found,
 	const DistributedFs__LinkStatus *data =
 		collect_link(node, "storaged", peer);
 	const struct collect_node *other = collect_named(found->nodes, peer);
-	const bool is_host_up =
-		raft != NULL && strstr(raft->why, "connection refused") != NULL;
 	enum fault_code code = FAULT_NODE_DOWN;
 	struct verdict_fault *fault;
 	char ports[640] = "";
@@ -186,7 +184,7 @@ static void add_unreachable(struct findings *found,
 		    "other nodes reach %s: look for a firewall between %s and "
 		    "%s",
 		    peer, collect_name(node), peer);
-	else if (code == FAULT_NODE_DOWN && !is_host_up)
+	else if (code == FAULT_NODE_DOWN)
 		SAY(fault->next,
 		    "bring %s back into the network; then on %s: raftfs status",
 		    peer, peer);

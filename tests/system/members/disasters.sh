@@ -99,7 +99,7 @@ reinstall() { # N
 		find "$W/n$1" -mindepth 1 -maxdepth 1 ! -name data ! -name hdd -exec rm -r {} +
 }
 
-new_host() { reinstall "$1" && fit_hdd "$1"; } # N
+new_host() { in_node "$1" ip link set eth0 up && reinstall "$1" && fit_hdd "$1"; } # N
 
 write_new_key() { # N old-configuration
 	local old new
