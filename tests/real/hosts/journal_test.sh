@@ -30,7 +30,8 @@ run_block '# on n1
 must "the cluster is healthy" all_healthy
 restart() { on "$1" 'systemctl restart raftfs' && all_healthy; } # N
 must "the nodes restart in turn" for_each restart 1 2 3
-must "a unit mounts and unmounts" on 1 'echo "192.0.2.1:/ /mnt raftfs fast,_netdev 0 0" >/etc/fstab
+# These hosts have no loop devices, so a fast mount would rightly say that sync(2) does not wait for it.
+must "a unit mounts and unmounts" on 1 'echo "192.0.2.1:/ /mnt raftfs rw,_netdev 0 0" >/etc/fstab
 	systemctl daemon-reload; systemctl start /mnt; echo data >/mnt/file; systemctl stop /mnt'
 must "the volume plugin starts and stops" on 1 'systemctl start raftfs-docker; sleep 1; systemctl stop raftfs-docker'
 must "the timers' commands run" on 1 'mkdir /backup; mount -t tmpfs disk /backup
@@ -55,7 +56,7 @@ on 1 'raftfs backup schedule /backup; umount /backup; ! systemctl start raftfs-b
 	has 1 '^raftfs\[[0-9]+\]: backup: /backup' -u raftfs-backup -p err && on 1 'raftfs backup schedule off'
 ok "the failure of a timer's command is an error" $?
 
-on 1 'sed -i s/fast/nonsense/ /etc/fstab; systemctl daemon-reload; ! systemctl start /mnt' 2>/dev/null &&
+on 1 'sed -i s/rw,/nonsense,/ /etc/fstab; systemctl daemon-reload; ! systemctl start /mnt' 2>/dev/null &&
 	has 1 '^mount\[[0-9]+\]: .*nonsense' -u mnt.mount -p err && on 1 'systemctl stop raftfs-retry@mnt'
 ok "so is that of a mount" $?
 
