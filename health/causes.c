@@ -150,6 +150,9 @@ static const struct rule {
 	 CODES(FAULT_LOG_MISSING, FAULT_PROTOCOL_MISMATCH, FAULT_LINK_REFUSED)},
 	{CODES(FAULT_LOG_MISSING, FAULT_PROTOCOL_MISMATCH), NULL, on_its_node,
 	 CODES(DAEMON, FAULT_STORAGE_DETACHED)},
+	/* A new data_dir does not know its own chunk_dir. */
+	{CODES(FAULT_LOG_MISSING), NULL, on_its_node,
+	 CODES(FAULT_CHUNK_DISK_OUT)},
 	{CODES(ABSENT), NULL, on_its_node, CODES(LAGGING)},
 	{CODES(FAULT_DISK_FAILED, FAULT_NODE_DOWN, FAULT_NODE_SILENT), NULL,
 	 on_its_node, CODES(FAULT_CLUSTER_UNKNOWN, FAULT_BACKUP_FAILING)},
@@ -277,7 +280,8 @@ static size_t move_family(struct verdict *verdict, size_t *roots, size_t from,
 static size_t find_next_cause(const struct verdict *verdict, size_t from)
 {
 	for (size_t i = from; i < verdict->fault_count; i++)
-		if (is_of_dead_disk(&verdict->faults[i]))
+		if (is_of_dead_disk(&verdict->faults[i]) &&
+		    !verdict->faults[i].is_consequence)
 			return i;
 	while (verdict->faults[from].is_consequence)
 		from++;

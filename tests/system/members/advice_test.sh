@@ -15,6 +15,7 @@ else
 	try_disaster three dead 1
 	try_disaster witness empty 2
 	try_disaster hdd ssd 1
+	try_disaster witness ssd 2
 	try_disaster three rekeyed 2
 	try_disaster three majority 2
 	try_disaster hdd all-old 3
