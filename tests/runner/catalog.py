@@ -258,8 +258,9 @@ def advice() -> Iterator[Job]:
     """Each disaster of each layout; CI has a sample among the system tests."""
     sample = system_job("advice", RELEASE, "")
     for layout in ("three", "witness", "hdd"):
-        yield dataclasses.replace(sample, name=f"advice-{layout}", command=f"env LAYOUT={layout} {sample.command}",
-                                  seconds=400)
+        for victim in (1, 2, 3):
+            yield dataclasses.replace(sample, name=f"advice-{layout}-{victim}", seconds=400,
+                                      command=f"env LAYOUT={layout} VICTIMS={victim} {sample.command}")
     yield dataclasses.replace(counterpart("advice-bucket", "objects/advice", (), part=""), returns_with=(), seconds=500)
 
 

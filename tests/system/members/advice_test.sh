@@ -6,7 +6,7 @@
 # shellcheck source=tests/system/members/disasters.sh
 . tests/system/members/disasters.sh
 
-W+=${LAYOUT:+-$LAYOUT}
+W+=${LAYOUT:+-$LAYOUT-${VICTIMS// /}}
 HOST_FILES=$W.hosts
 make_hosts
 if [ -n "${LAYOUT:-}" ]; then
