@@ -11,9 +11,6 @@
 #include "client/lib/session.h"
 #include "common/pastino.h"
 
-#define PAGE_ENTRIES  1024u
-#define AHEAD_ENTRIES 128u
-
 /* Run a call that answers with attributes, and be done with it. */
 static enum rfs_err run_for_attr(struct raftfs *fs, struct call *call,
 				 struct raftfs_attr *attr)
@@ -141,7 +138,7 @@ static enum rfs_err ask_page(struct raftfs *fs, struct call *call, uint64_t ino,
 	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
 	call->request.ino = ino;
 	call->request.cookie = cookie;
-	call->request.count = PAGE_ENTRIES;
+	call->request.count = LOOK_PAGE_ENTRIES;
 	call->request.flags = flags;
 	if (pastino_is(ino))
 		call->request.flags |=
@@ -185,12 +182,14 @@ enum rfs_err look_sparse_page(struct raftfs *fs, uint64_t dir, uint64_t cookie,
 			 page);
 }
 
-bool look_ahead_begin(struct raftfs *fs, uint64_t dir, struct call *call)
+bool look_ahead_begin(struct raftfs *fs, uint64_t dir, uint64_t cookie,
+		      uint32_t count, struct call *call)
 {
 	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
 	call->takes_busy = true;
 	call->request.ino = dir;
-	call->request.count = AHEAD_ENTRIES;
+	call->request.cookie = cookie;
+	call->request.count = count;
 	call->request.flags = DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS |
 			      DISTRIBUTED_FS__READDIR_FLAG__READDIR_AHEAD;
 	if (session_begin(fs, call) == RFS_ERR_OK)
@@ -218,67 +217,71 @@ void raftfs_page_free(struct raftfs_page *page)
 	*page = (struct raftfs_page){.end = true};
 }
 
-enum rfs_err raftfs_getxattr(struct raftfs *fs, uint64_t ino, const char *name,
-			     void *value, size_t bytes, size_t *got)
+enum rfs_err look_prepare(const struct look_question *question, uint64_t ino,
+			  struct call *call)
 {
-	ProtobufCBinaryData field;
-	struct call call;
-	enum rfs_err err = convert_xattr_name(name, &field);
+	call_init(call, question->op);
+	call->request.ino = ino;
+	return question->op == DISTRIBUTED_FS__FILE_OP__OP_GETXATTR
+		       ? convert_xattr_name(question->name, &call->request.name)
+		       : RFS_ERR_OK;
+}
 
-	if (err != RFS_ERR_OK)
-		return err;
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETXATTR);
-	call.request.ino = ino;
-	call.request.name = field;
-	err = session_run(fs, &call);
-	if (err == RFS_ERR_OK && bytes > 0 && call.reply->data.len > bytes)
-		err = RFS_ERR_RANGE;
-	if (err == RFS_ERR_OK) {
-		*got = call.reply->data.len;
-		if (bytes > 0 && *got > 0)
-			memcpy(value, call.reply->data.data, *got);
+size_t look_copy_value(const DistributedFs__FileReply *reply, void *to)
+{
+	size_t bytes = reply->data.len;
+	char *text = to;
+
+	if (text != NULL && bytes > 0)
+		memcpy(text, reply->data.data, bytes);
+	for (size_t i = 0; i < reply->n_names; i++) {
+		const ProtobufCBinaryData *name = &reply->names[i];
+
+		if (text != NULL && name->len > 0)
+			memcpy(text + bytes, name->data, name->len);
+		bytes += name->len + 1;
+		if (text != NULL)
+			text[bytes - 1] = '\0';
 	}
+	return bytes;
+}
+
+/* As getxattr(2): bytes 0 asks for the size. */
+static enum rfs_err read_value(struct raftfs *fs,
+			       const struct look_question *question,
+			       uint64_t ino, void *to, size_t bytes,
+			       size_t *got)
+{
+	struct call call;
+	enum rfs_err err = look_prepare(question, ino, &call);
+
+	if (err == RFS_ERR_OK)
+		err = session_run(fs, &call);
+	if (err == RFS_ERR_OK && bytes > 0 &&
+	    look_copy_value(call.reply, NULL) > bytes)
+		err = RFS_ERR_RANGE;
+	if (err == RFS_ERR_OK)
+		*got = look_copy_value(call.reply, bytes > 0 ? to : NULL);
 	call_fini(&call);
 	return err;
 }
 
-static size_t names_bytes(const DistributedFs__FileReply *reply)
+enum rfs_err raftfs_getxattr(struct raftfs *fs, uint64_t ino, const char *name,
+			     void *value, size_t bytes, size_t *got)
 {
-	size_t bytes = 0;
+	const struct look_question question = {
+		DISTRIBUTED_FS__FILE_OP__OP_GETXATTR, name};
 
-	for (size_t i = 0; i < reply->n_names; i++)
-		bytes += reply->names[i].len + 1;
-	return bytes;
-}
-
-static void copy_names(const DistributedFs__FileReply *reply, char *to)
-{
-	for (size_t i = 0; i < reply->n_names; i++) {
-		if (reply->names[i].len > 0)
-			memcpy(to, reply->names[i].data, reply->names[i].len);
-		to += reply->names[i].len;
-		*to++ = '\0';
-	}
+	return read_value(fs, &question, ino, value, bytes, got);
 }
 
 enum rfs_err raftfs_listxattr(struct raftfs *fs, uint64_t ino, char *names,
 			      size_t bytes, size_t *got)
 {
-	struct call call;
+	const struct look_question question = {
+		.op = DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR};
 
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_LISTXATTR);
-	call.request.ino = ino;
-	enum rfs_err err = session_run(fs, &call);
-
-	if (err == RFS_ERR_OK && bytes > 0 && names_bytes(call.reply) > bytes)
-		err = RFS_ERR_RANGE;
-	if (err == RFS_ERR_OK) {
-		*got = names_bytes(call.reply);
-		if (bytes > 0)
-			copy_names(call.reply, names);
-	}
-	call_fini(&call);
-	return err;
+	return read_value(fs, &question, ino, names, bytes, got);
 }
 
 enum rfs_err raftfs_objects(struct raftfs *fs, struct raftfs_objects *objects)

@@ -6,9 +6,27 @@
 
 #include "client/lib/session.h"
 
-/* Asks for the first names of a directory, with attributes. If it returns true,
- * look_ahead_end() must follow. */
+#define LOOK_PAGE_ENTRIES 1024u
+
+/* A request for one value of an inode: READLINK, GETXATTR or LISTXATTR, or a
+ * READ from the file's start. */
+struct look_question {
+	DistributedFs__FileOp op;
+	const char *name; /* for GETXATTR; else NULL */
+};
+
+/* Initializes *call, also after an error. The caller sets a READ's length. */
+RFS_MUST_USE enum rfs_err look_prepare(const struct look_question *question,
+				       uint64_t ino, struct call *call);
+
+/* Returns the length of the value in the reply to such a request, and copies
+ * the value unless `to` is NULL. Each name of a list ends with NUL. */
+size_t look_copy_value(const DistributedFs__FileReply *reply, void *to);
+
+/* Asks for up to `count` names of a directory after `cookie`, with attributes.
+ * If it returns true, look_ahead_end() must follow. */
 RFS_MUST_USE bool look_ahead_begin(struct raftfs *fs, uint64_t dir,
+				   uint64_t cookie, uint32_t count,
 				   struct call *call);
 
 /* Waits for the listing that look_ahead_begin() has requested. Returns false if

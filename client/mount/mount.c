@@ -52,6 +52,7 @@ static void after_call(void *ctx, const struct call *call)
 		deleg_time_commit(&mount->deleg, call);
 	if (call->mutation && mount->leases.is_enabled)
 		own_after_command(&mount->leases, call);
+	leases_time_call(&mount->leases, call);
 }
 
 static enum rfs_err before_session(void *ctx, struct raftfs *fs,

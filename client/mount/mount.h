@@ -32,6 +32,7 @@
 #include "client/mount/file/files.h"
 #include "client/mount/delegation/deleg.h"
 #include "client/mount/lease/lend.h"
+#include "client/mount/lease/prefetch.h"
 #include "client/mount/lease/suspend.h"
 #include "client/mount/lock/dir_flocks.h"
 #include "client/mount/lock/flock_mirrors.h"
@@ -59,6 +60,7 @@ struct mount {
 	struct overlay overlay;
 	struct deleg_state deleg;
 	struct leases leases;
+	struct prefetch prefetch;
 	struct suspend suspend;
 	struct locks locks;
 	struct dir_flocks dir_flocks;
@@ -273,6 +275,9 @@ void ranges_copy(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset,
 		 struct fuse_file_info *from_fi, fuse_ino_t ino, off_t offset,
 		 struct fuse_file_info *fi, size_t bytes, int flags);
 
+/* Call before a LOOKUP; see dir_ahead_lookup(). */
+void dir_prepare_lookup(struct mount *mount, struct raftfs *fs, uint64_t dir,
+			const char *name);
 void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void dir_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	      struct fuse_file_info *fi);

@@ -87,6 +87,7 @@ void remotemount_share(struct mount *mount)
 		.allows = allows,
 		.allows_ctx = mount,
 	};
+	prefetch_init(&mount->prefetch, &mount->leases);
 }
 
 bool remotemount_hides(struct mount *mount, uint64_t dir)

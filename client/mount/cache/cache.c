@@ -4,10 +4,12 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/lib/convert.h"
 #include "client/lib/session.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/pastino.h"
 #include "common/treehash.h"
@@ -15,12 +17,22 @@
 enum kind {
 	KIND_ATTR = 1, /* inode -> struct known_attr */
 	KIND_NAME,     /* directory, name -> inode; 0: absent */
-	KIND_TARGET,   /* symbolic link -> text */
-	KIND_XATTR,    /* inode, name -> value */
-	KIND_XATTRS,   /* inode -> names, each ended by NUL */
 	KIND_LISTING,  /* directory -> the caller's */
-	KIND_EMPTY,    /* directory -> 0: all its names were absent */
+	KIND_FILTER, /* directory -> a bit for the hash of each of its names */
+	/* Plus twice the op of a question, plus 1 if root has asked:
+	 * inode, name -> the value, and then an enum mark as one byte. */
+	KIND_VALUE,
 };
+
+/* MARK_PRESENT also ends a text. */
+enum mark { MARK_PRESENT = 0, MARK_ABSENT };
+
+/* One absent name in 32 finds its bit set, and is asked for. Each lookup of an
+ * absent name copies the filter, so large directories get none. */
+#define FILTER_BYTES_PER_NAME 4u
+#define FILTER_NAMES_MAX      4096u
+
+#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 struct known_attr {
 	struct raftfs_attr attr;
@@ -120,14 +132,33 @@ static struct known_attr known_of(const DistributedFs__FileAttr *from)
 	return known;
 }
 
-/* A directory that was empty once has no name whose mark is not later. So a
- * program that fills a new directory asks nothing before each create. */
-static void keep_empty(struct cache *cache, uint64_t index, uint64_t dir)
+static size_t filter_bit(uint64_t name_hash, size_t filter_bytes)
 {
-	const struct cachetable_key key = key_of_inode(KIND_EMPTY, dir);
-	const uint64_t absent = 0;
+	return name_hash % (filter_bytes * 8);
+}
 
-	cachetable_put(cache->table, &key, index, &absent, sizeof(absent));
+/* A name that a directory lacked once is absent until that name is marked. So a
+ * program that fills a new directory asks nothing before each create, and a
+ * search for a file nothing in each listed directory. */
+void cache_keep_names(struct cache *cache, uint64_t dir, uint64_t index,
+		      const char *names, size_t count)
+{
+	const struct cachetable_key key = key_of_inode(KIND_FILTER, dir);
+	const size_t bytes = count * FILTER_BYTES_PER_NAME + 1;
+	uint8_t *filter = keeps(cache, index) && count <= FILTER_NAMES_MAX
+				  ? calloc(1, bytes)
+				  : NULL;
+
+	if (filter == NULL)
+		return;
+	for (size_t i = 0; i < count; i++, names += strlen(names) + 1) {
+		const size_t bit = filter_bit(
+			treehash_name(dir, names, strlen(names)), bytes);
+
+		filter[bit / 8] |= (uint8_t)(1u << bit % 8);
+	}
+	cachetable_put(cache->table, &key, index, filter, bytes);
+	free(filter);
 }
 
 /* An inode without a name may end without a mark. */
@@ -140,8 +171,8 @@ static void keep_attr(struct cache *cache, uint64_t index,
 	if (keeps(cache, index) && from->nlink > 0)
 		cachetable_put(cache->table, &key, index, &known,
 			       sizeof(known));
-	if (keeps(cache, index) && S_ISDIR(from->mode) && from->size == 0)
-		keep_empty(cache, index, from->ino);
+	if (S_ISDIR(from->mode) && from->size == 0)
+		cache_keep_names(cache, from->ino, index, NULL, 0);
 }
 
 static void keep_name(struct cache *cache, uint64_t index, uint64_t dir,
@@ -165,18 +196,44 @@ static bool find_attr(struct cache *cache, uint64_t ino,
 			      sizeof(*known));
 }
 
+/* Returns the log index at which the directory's filter lacks the name, or 0.
+ */
+static uint64_t find_absence(struct cache *cache,
+			     const struct cachetable_key *key)
+{
+	const struct cachetable_key of_dir =
+		key_of_inode(KIND_FILTER, key->ino);
+	const char *name = key->name;
+	uint64_t index;
+	size_t bytes;
+
+	/* The node has other answers for these names, which are not stored. */
+	if (key->name_bytes > RAFTFS_NAME_MAX || strcmp(name, ".") == 0 ||
+	    strcmp(name, "..") == 0 || strcmp(name, PASTINO_TOP_NAME) == 0)
+		return 0;
+	uint8_t *filter =
+		cachetable_copy(cache->table, &of_dir, &index, &bytes);
+
+	if (filter == NULL)
+		return 0;
+	const size_t bit = filter_bit(key->hash, bytes);
+	const bool has = filter[bit / 8] >> bit % 8 & 1;
+
+	free(filter);
+	return has ? 0 : index;
+}
+
 static bool find_name(struct cache *cache, const struct cachetable_key *key,
 		      uint64_t *ino, uint64_t *index)
 {
-	const struct cachetable_key empty = key_of_inode(KIND_EMPTY, key->ino);
-	const char *name = key->name;
-
-	if (cachetable_get(cache->table, key, index, ino, sizeof(*ino)))
+	*ino = *index = 0;
+	if (cachetable_get(cache->table, key, index, ino, sizeof(*ino)) &&
+	    *ino != 0)
 		return true;
-	/* The node has other answers for these names, which are not stored. */
-	return key->name_bytes <= RAFTFS_NAME_MAX && strcmp(name, ".") != 0 &&
-	       strcmp(name, "..") != 0 && strcmp(name, PASTINO_TOP_NAME) != 0 &&
-	       cachetable_get(cache->table, &empty, index, ino, sizeof(*ino));
+	const uint64_t absent_index = find_absence(cache, key);
+
+	*index = MAX(*index, absent_index);
+	return *index != 0;
 }
 
 /* --- names and attributes --- */
@@ -234,6 +291,16 @@ bool cache_may_be_locked(struct cache *cache, uint64_t dir)
 	return cache->table == NULL ||
 	       (find_attr(cache, dir, &known, &rest) &&
 		(known.traits & DISTRIBUTED_FS__TRAIT__TRAIT_LOCKED));
+}
+
+uint64_t cache_last_size(struct cache *cache, uint64_t ino)
+{
+	struct known_attr known;
+	struct cache_rest rest;
+
+	return cache->table != NULL && find_attr(cache, ino, &known, &rest)
+		       ? known.attr.size
+		       : 0;
 }
 
 bool cache_known_name(struct cache *cache, uint64_t parent, const char *name,
@@ -322,6 +389,14 @@ enum rfs_err cache_getattr(struct cache *cache, struct raftfs *fs, uint64_t ino,
 	return err;
 }
 
+bool cache_knows_name(struct cache *cache, struct raftfs *fs, uint64_t parent,
+		      const char *name)
+{
+	return cache->table != NULL &&
+	       lookup_known(cache, fs, parent, name, &(struct raftfs_attr){0},
+			    &(enum rfs_err){RFS_ERR_OK});
+}
+
 bool cache_known(struct cache *cache, struct raftfs *fs, uint64_t parent,
 		 const char *name, struct raftfs_attr *attr)
 {
@@ -367,35 +442,97 @@ static void keep_value(struct cache *cache, const struct cachetable_key *key,
 		cachetable_put(cache->table, key, index, value, bytes);
 }
 
+/* The node shows some extended attributes only to root. A file's content needs
+ * no such care, because it is given only to programs that have the file open.
+ */
+static struct cachetable_key key_of_value(const struct raftfs *fs,
+					  const struct look_question *question,
+					  uint64_t ino)
+{
+	const bool is_root =
+		question->op != OP(READ) && asker_uid(&fs->asker) == 0;
+	const enum kind kind = KIND_VALUE + 2 * question->op + is_root;
+
+	return question->name != NULL ? key_of_name(kind, ino, question->name)
+				      : key_of_inode(kind, ino);
+}
+
+/* Returns the value in an ended call, with its mark; the caller frees it.
+ * Returns NULL if the call has failed, or memory runs out. */
+static char *value_of(const struct call *call, size_t *bytes)
+{
+	const bool is_absent = call->err == RFS_ERR_NODATA;
+
+	if (call->reply == NULL || (call->err != RFS_ERR_OK && !is_absent))
+		return NULL;
+	*bytes = look_copy_value(call->reply, NULL) + 1;
+	char *value = malloc(*bytes);
+
+	if (value != NULL)
+		value[look_copy_value(call->reply, value)] =
+			is_absent ? MARK_ABSENT : MARK_PRESENT;
+	return value;
+}
+
+/* The caller frees *value, which has a NUL after its *bytes. */
+static enum rfs_err get_value(struct cache *cache, struct raftfs *fs,
+			      const struct look_question *question,
+			      uint64_t ino, char **value, size_t *bytes)
+{
+	const struct cachetable_key key = key_of_value(fs, question, ino);
+	char *found = value_known(cache, fs, &key, bytes);
+
+	if (found == NULL) {
+		struct call call;
+		enum rfs_err err = look_prepare(question, ino, &call);
+
+		if (err == RFS_ERR_OK) {
+			err = session_run(fs, &call);
+			found = value_of(&call, bytes);
+		}
+		if (found != NULL)
+			keep_value(cache, &key, call.reply->raft_index, found,
+				   *bytes);
+		call_fini(&call);
+		if (found == NULL)
+			return err != RFS_ERR_OK ? err : RFS_ERR_NOMEM;
+	}
+	if (found[--*bytes] == MARK_ABSENT) {
+		free(found);
+		return RFS_ERR_NODATA;
+	}
+	*value = found;
+	return RFS_ERR_OK;
+}
+
 enum rfs_err cache_readlink(struct cache *cache, struct raftfs *fs,
 			    uint64_t ino, char **target)
 {
-	const struct cachetable_key key = key_of_inode(KIND_TARGET, ino);
-	size_t bytes;
-
-	*target = value_known(cache, fs, &key, &bytes);
-	if (*target != NULL)
-		return RFS_ERR_OK;
-	struct answer answer;
-	struct raftfs noting = session_noting(fs, &answer);
-	enum rfs_err err = raftfs_readlink(&noting, ino, target);
-
-	if (err == RFS_ERR_OK)
-		keep_value(cache, &key, answer.index, *target,
-			   strlen(*target) + 1);
-	return err;
+	return get_value(cache, fs, &(struct look_question){.op = OP(READLINK)},
+			 ino, target, &(size_t){0});
 }
 
 /* As getxattr(2): bytes 0 asks for the size. */
-static enum rfs_err give(const void *value, size_t value_bytes, void *to,
-			 size_t bytes, size_t *got)
+static enum rfs_err give_value(struct cache *cache, struct raftfs *fs,
+			       const struct look_question *question,
+			       uint64_t ino, void *to, size_t bytes,
+			       size_t *got)
 {
+	char *value;
+	size_t value_bytes;
+	enum rfs_err err =
+		get_value(cache, fs, question, ino, &value, &value_bytes);
+
+	if (err != RFS_ERR_OK)
+		return err;
 	if (bytes > 0 && value_bytes > bytes)
-		return RFS_ERR_RANGE;
-	*got = value_bytes;
-	if (bytes > 0 && value_bytes > 0)
+		err = RFS_ERR_RANGE;
+	else
+		*got = value_bytes;
+	if (err == RFS_ERR_OK && bytes > 0)
 		memcpy(to, value, value_bytes);
-	return RFS_ERR_OK;
+	free(value);
+	return err;
 }
 
 /* The attributes say whether there are ACLs and file capabilities. The kernel
@@ -417,75 +554,148 @@ static uint32_t trait_of(const char *name)
 	return 0;
 }
 
-/* NODATA if the inode certainly has no such attribute. */
-static enum rfs_err may_have_xattr(struct cache *cache, struct raftfs *fs,
-				   uint64_t ino, const char *name)
+/* Returns false if the attributes alone answer the question. */
+static bool may_have_value(const struct known_attr *known,
+			   const struct look_question *question)
 {
-	const uint32_t trait = trait_of(name);
-	struct known_attr known;
+	if (question->op == OP(READLINK))
+		return S_ISLNK(known->attr.mode);
+	if (question->op == OP(READ))
+		return S_ISREG(known->attr.mode) && known->attr.size > 0;
+	const uint32_t trait =
+		question->name != NULL ? trait_of(question->name) : 0;
 
-	if (trait == 0)
-		return attr_known(cache, ino, &known) && known.xattr_bytes == 0
-			       ? RFS_ERR_NODATA
-			       : RFS_ERR_OK;
-	enum rfs_err err = look_at(cache, fs, ino, &known);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	return known.traits & trait ? RFS_ERR_OK : RFS_ERR_NODATA;
+	return trait != 0 ? (known->traits & trait) != 0
+			  : known->xattr_bytes > 0;
 }
 
 enum rfs_err cache_getxattr(struct cache *cache, struct raftfs *fs,
 			    uint64_t ino, const char *name, void *value,
 			    size_t bytes, size_t *got)
 {
-	const struct cachetable_key key = key_of_name(KIND_XATTR, ino, name);
-	size_t kept_bytes;
-	enum rfs_err err = may_have_xattr(cache, fs, ino, name);
+	const struct look_question question = {OP(GETXATTR), name};
+	const bool needs_attr = trait_of(name) != 0;
+	struct known_attr known;
+	const enum rfs_err err =
+		needs_attr ? look_at(cache, fs, ino, &known) : RFS_ERR_OK;
 
 	if (err != RFS_ERR_OK)
 		return err;
-	void *kept = value_known(cache, fs, &key, &kept_bytes);
-
-	if (kept != NULL) {
-		err = give(kept, kept_bytes, value, bytes, got);
-		free(kept);
-		return err;
-	}
-	struct answer answer;
-	struct raftfs noting = session_noting(fs, &answer);
-
-	err = raftfs_getxattr(&noting, ino, name, value, bytes, got);
-	if (err == RFS_ERR_OK && bytes > 0)
-		keep_value(cache, &key, answer.index, value, *got);
-	return err;
+	if ((needs_attr || attr_known(cache, ino, &known)) &&
+	    !may_have_value(&known, &question))
+		return RFS_ERR_NODATA;
+	return give_value(cache, fs, &question, ino, value, bytes, got);
 }
 
 enum rfs_err cache_listxattr(struct cache *cache, struct raftfs *fs,
 			     uint64_t ino, char *names, size_t bytes,
 			     size_t *got)
 {
-	const struct cachetable_key key = key_of_inode(KIND_XATTRS, ino);
+	const struct look_question question = {.op = OP(LISTXATTR)};
 	struct known_attr known;
-	size_t kept_bytes;
 
-	if (attr_known(cache, ino, &known) && known.xattr_bytes == 0)
-		return give(NULL, 0, names, bytes, got);
-	void *kept = value_known(cache, fs, &key, &kept_bytes);
+	if (!attr_known(cache, ino, &known) ||
+	    may_have_value(&known, &question))
+		return give_value(cache, fs, &question, ino, names, bytes, got);
+	*got = 0;
+	return RFS_ERR_OK;
+}
 
-	if (kept != NULL) {
-		enum rfs_err err = give(kept, kept_bytes, names, bytes, got);
+/* --- values that are fetched ahead (K19) ---
+ *
+ * A file's content is kept under the file's version instead of a log index.
+ * Once the kernel has it, the time of that read takes its place, with
+ * MARK_ABSENT. */
 
-		free(kept);
-		return err;
+static int64_t read_time_of(const char *value, size_t bytes)
+{
+	int64_t read_raw_ns = 0;
+
+	if (value[bytes - 1] == MARK_ABSENT)
+		memcpy(&read_raw_ns, value, sizeof(read_raw_ns));
+	return read_raw_ns;
+}
+
+struct cache_prospect cache_prospect(struct cache *cache, struct raftfs *fs,
+				     const struct look_question *question,
+				     uint64_t ino)
+{
+	const struct cachetable_key key = key_of_value(fs, question, ino);
+	const bool is_read = question->op == OP(READ);
+	struct cache_prospect prospect = {.is_wanted = false};
+	struct known_attr known;
+	struct cache_rest rest;
+	uint64_t index;
+	size_t bytes;
+
+	if (cache->table == NULL || !find_attr(cache, ino, &known, &rest) ||
+	    !may_have_value(&known, question) ||
+	    (is_read && known.attr.size > CACHE_FILE_BYTES_MAX) ||
+	    cache_is_behind(cache, ino) || !still_right(cache, &rest, 1))
+		return prospect;
+	char *value = cachetable_copy(cache->table, &key, &index, &bytes);
+	const bool is_current = value != NULL && index >= known.attr.version;
+
+	prospect.is_wanted = true;
+	prospect.bytes = is_read || question->op == OP(READLINK)
+				 ? known.attr.size
+				 : known.xattr_bytes;
+	if (is_current && is_read)
+		prospect.read_raw_ns = read_time_of(value, bytes);
+	prospect.is_kept = is_current && prospect.read_raw_ns == 0;
+	free(value);
+	return prospect;
+}
+
+void cache_keep_answer(struct cache *cache, struct raftfs *fs,
+		       const struct look_question *question,
+		       const struct call *call)
+{
+	const struct cachetable_key key =
+		key_of_value(fs, question, call->request.ino);
+	const DistributedFs__FileReply *reply = call->reply;
+	size_t bytes;
+	char *value = value_of(call, &bytes);
+
+	if (value != NULL && question->op != OP(READ))
+		keep_value(cache, &key, reply->raft_index, value, bytes);
+	else if (value != NULL && reply->attr != NULL &&
+		 reply->attr->size == reply->data.len)
+		keep_value(cache, &key, reply->attr->version, value, bytes);
+	free(value);
+}
+
+bool cache_read(struct cache *cache, struct raftfs *fs, uint64_t ino,
+		uint64_t offset, void *to, size_t *bytes, uint64_t *version)
+{
+	const struct cachetable_key key =
+		key_of_value(fs, &(struct look_question){.op = OP(READ)}, ino);
+	struct known_attr known;
+	uint64_t kept_version;
+	size_t size;
+	char *value = cache->table != NULL
+			      ? cachetable_copy(cache->table, &key,
+						&kept_version, &size)
+			      : NULL;
+	const bool has = value != NULL && value[--size] == MARK_PRESENT &&
+			 offset < size && attr_known(cache, ino, &known) &&
+			 known.attr.version == kept_version;
+
+	if (has) {
+		*bytes = MIN(*bytes, size - offset);
+		*version = kept_version;
+		memcpy(to, value + offset, *bytes);
 	}
-	struct answer answer;
-	struct raftfs noting = session_noting(fs, &answer);
-	enum rfs_err err = raftfs_listxattr(&noting, ino, names, bytes, got);
+	free(value);
+	if (has && offset + *bytes == size) {
+		const int64_t now_raw_ns = clock_raw_ns();
+		char read[sizeof(now_raw_ns) + 1] = {[sizeof(now_raw_ns)] =
+							     MARK_ABSENT};
 
-	if (err == RFS_ERR_OK && bytes > 0)
-		keep_value(cache, &key, answer.index, names, *got);
-	return err;
+		memcpy(read, &now_raw_ns, sizeof(now_raw_ns));
+		keep_value(cache, &key, kept_version, read, sizeof(read));
+	}
+	return has;
 }
 
 /* --- listings --- */

@@ -3,11 +3,12 @@
  * mount, which does not run on a node, proves that by its lease on the inode
  * (K14).
  *
- * The cache keeps attributes, names, absent names, listings, link targets, and
- * extended attributes. Every call returns what the cluster would answer at this
- * moment, and asks the node if that is not certain. Nothing has to be dropped
- * after a change: the node marks the changed inode or name in the coherence
- * page, which makes the cached reply invalid.
+ * The cache keeps attributes, names, absent names, listings, link targets,
+ * extended attributes, and small files that were fetched ahead. Every call
+ * returns what the cluster would answer at this moment, and asks the node if
+ * that is not certain. Nothing has to be dropped after a change: the node marks
+ * the changed inode or name in the coherence page, which makes the cached reply
+ * invalid.
  *
  * The cache ignores unsent data of open files (files.h). Thread-safe.
  */
@@ -18,11 +19,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "client/lib/session.h"
+#include "client/lib/look.h"
 #include "client/mount/cache/cachetable.h"
 #include "client/mount/cache/nodepages.h"
 
 #define CACHE_BYTES_DEFAULT (64u * 1024 * 1024)
+/* The largest file whose content is kept. */
+#define CACHE_FILE_BYTES_MAX (256u * 1024)
 
 /* A condition for reusing a cached reply: this inode or name must not have
  * changed after log index `index`. */
@@ -98,6 +101,9 @@ RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, struct raftfs *fs,
 RFS_MUST_USE bool cache_known(struct cache *cache, struct raftfs *fs,
 			      uint64_t parent, const char *name,
 			      struct raftfs_attr *attr);
+/* Returns true if cache_lookup() would not have to ask the node. */
+RFS_MUST_USE bool cache_knows_name(struct cache *cache, struct raftfs *fs,
+				   uint64_t parent, const char *name);
 /* Gets only the inode number of a name, without asking the node. Returns false
  * if the name is not cached. Sets *ino to 0 if the name is known not to
  * exist. */
@@ -114,6 +120,9 @@ RFS_MUST_USE bool cache_is_public(struct cache *cache, uint64_t dir);
 /* Returns true if the directory had locks when its attributes were last cached,
  * or if nothing is ever cached. Never asks the node. */
 bool cache_may_be_locked(struct cache *cache, uint64_t dir);
+/* Returns the size that the inode had when its attributes were last cached, or
+ * 0. Never asks the node. */
+uint64_t cache_last_size(struct cache *cache, uint64_t ino);
 RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, struct raftfs *fs,
 					 uint64_t ino, char **target);
 RFS_MUST_USE enum rfs_err cache_getxattr(struct cache *cache, struct raftfs *fs,
@@ -124,6 +133,39 @@ RFS_MUST_USE enum rfs_err cache_listxattr(struct cache *cache,
 					  struct raftfs *fs, uint64_t ino,
 					  char *names, size_t bytes,
 					  size_t *got);
+
+/* What the cache knows about the answer to a question that a program may ask.
+ */
+struct cache_prospect {
+	/* The inode's attributes are proven, and do not answer the question.
+	 * The other fields are 0 unless this is true. */
+	bool is_wanted;
+	bool is_kept;
+	size_t bytes; /* the answer has at most so many */
+	/* When cache_read() gave this content to the kernel; 0 if it has not.
+	 */
+	int64_t read_raw_ns;
+};
+
+/* Never asks the node. */
+struct cache_prospect cache_prospect(struct cache *cache, struct raftfs *fs,
+				     const struct look_question *question,
+				     uint64_t ino);
+/* Caches the answer in an ended call of look_prepare(), if there is one. */
+void cache_keep_answer(struct cache *cache, struct raftfs *fs,
+		       const struct look_question *question,
+		       const struct call *call);
+/* Copies up to *bytes of a file's current content, if that is cached, and sets
+ * *bytes and *version. The content is dropped once its end has been read. Never
+ * asks the node, and checks no permission. */
+RFS_MUST_USE bool cache_read(struct cache *cache, struct raftfs *fs,
+			     uint64_t ino, uint64_t offset, void *to,
+			     size_t *bytes, uint64_t *version);
+
+/* Records that `dir` had no other names than these `count` at the log index
+ * `index`. Each name ends with NUL. */
+void cache_keep_names(struct cache *cache, uint64_t dir, uint64_t index,
+		      const char *names, size_t count);
 
 /* Returns a copy of the listing that was given to cache_keep_listing(); the
  * caller frees it. Returns NULL if no valid listing is cached. */

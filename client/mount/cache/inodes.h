@@ -22,6 +22,7 @@
 #include "client/mount/base/dir_notes.h"
 #include "common/pastino.h"
 #include "common/table.h"
+#include "client/mount/core/appetite.h"
 #include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/lessee.h"
 
@@ -137,6 +138,7 @@ struct inodes_dir {
 	 * directory's listing, and allowed the kernel to cache the entries
 	 * (ops/dir.c). */
 	int64_t listed_raw_ns;
+	struct appetite_dir misses;
 	/* Right after a change of the directory, a name that a lookup does not
 	 * find is probably about to be created. So the kernel may not cache the
 	 * next few "not found" answers (lease/lend.c). absent_left is how many

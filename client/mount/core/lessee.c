@@ -11,10 +11,8 @@
 #include "common/treehash.h"
 
 #define SETTLE_NS (10 * NS_PER_MS)
-/* Another session recalls leased inodes when it wants to change one. After
- * giving them back, the mount does not request them again for this time. That
- * lets the other session make its change, which it retries within 100 ms. */
-#define TURN_NS (150 * NS_PER_MS)
+/* The most blocks that one search for neighbouring inodes looks into. */
+#define BESIDE_BLOCKS 32u
 
 struct lessee *lessee_new(bool singly)
 {
@@ -64,18 +62,13 @@ static struct lessee_block *need_block(struct lessee *lessee, uint64_t ino)
 	return NULL;
 }
 
-static void use(struct lessee *lessee, int64_t now_ns)
-{
-	lessee->used_ns = now_ns;
-	lessee->is_idle = false;
-}
-
 static bool is_contested(const struct lessee_block *block,
 			 const struct lessee_look *look,
 			 const struct lessee_seen *seen)
 {
-	const int64_t pause_ns =
-		block->recalled_ino == look->ino ? LESSEE_QUIET_NS : TURN_NS;
+	const int64_t pause_ns = block->recalled_ino == look->ino
+					 ? LESSEE_QUIET_NS
+					 : LESSEE_TURN_NS;
 
 	return look->now_ns < block->recalled_ns + pause_ns ||
 	       (seen->foreign_ns != 0 &&
@@ -87,7 +80,10 @@ static void want(struct lessee *lessee, const struct lessee_look *look,
 {
 	struct lessee_block *block = need_block(lessee, look->ino);
 
-	if (block == NULL || lessee_bit(block->leased, look->ino) ||
+	if (block == NULL)
+		return;
+	block->used_ns = look->now_ns;
+	if (lessee_bit(block->leased, look->ino) ||
 	    (block->recalled_ino != 0 && is_contested(block, look, seen)))
 		return;
 	if (block->recalled_ino != 0 || lessee->singly)
@@ -105,27 +101,27 @@ static const struct lessee_slot *slot_of(const struct lessee *lessee,
 	return &lessee->slots[hash % LESSEE_SLOTS];
 }
 
-static uint64_t own_index(const struct lessee *lessee, uint64_t hash)
+void lessee_note_told(const struct lessee_look *look, struct lessee_seen *seen)
 {
-	return MAX(slot_of(lessee, hash)->index, lessee->floor_index);
+	seen->told_digest = look->digest;
+	seen->told_ns = look->now_ns;
+	seen->told_caller = look->caller;
 }
 
-/* Returns true if the kernel certainly has this version of the attributes (K8).
- * That is so if SETTLE_NS have passed since a GETATTR returned the version, or
- * if the thread of that GETATTR has asked again. */
+/* Returns true if the kernel certainly has these values of the attributes (K8).
+ * That is so if SETTLE_NS have passed since a reply that the kernel must take,
+ * or if the thread of that reply has asked again. Versions cannot tell, because
+ * a delegated change gets its version only after its reply. */
 static bool is_settled(const struct lessee_look *look, struct lessee_seen *seen)
 {
-	if (look->version == seen->told_version) {
+	if (look->digest == seen->told_digest) {
 		if (look->caller != 0 && look->caller == seen->told_caller)
 			seen->told_caller = -1;
 		return seen->told_caller < 0 ||
 		       look->now_ns >= seen->told_ns + SETTLE_NS;
 	}
-	if (look->is_getattr) {
-		seen->told_version = look->version;
-		seen->told_ns = look->now_ns;
-		seen->told_caller = look->caller;
-	}
+	if (look->is_getattr)
+		lessee_note_told(look, seen);
 	return false;
 }
 
@@ -141,13 +137,13 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 	if (!seen->is_known)
 		*seen = (struct lessee_seen){.is_known = true,
 					     .version = look->version,
-					     .told_version = look->version,
+					     .told_digest = look->digest,
 					     .told_ns = INT64_MIN / 2};
 	if (look->version > seen->version &&
-	    look->version > own_index(lessee, treehash_inode(look->ino)))
+	    look->version > slot_of(lessee, treehash_inode(look->ino))->index)
 		seen->foreign_ns = look->now_ns;
 	seen->version = look->version;
-	use(lessee, look->now_ns);
+	lessee_use(lessee, look->now_ns);
 	if (look->version == 0)
 		lessee->held_until_ns = look->now_ns + 2 * LEASES_TIMEOUT_NS;
 	if (!is_made || look->version == 0)
@@ -160,10 +156,10 @@ bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
 {
 	const struct lessee_block *block = need_block(lessee, look->ino);
 
-	use(lessee, look->now_ns);
+	lessee_use(lessee, look->now_ns);
 	if (block == NULL || lessee_bit(block->leased, look->ino) ||
 	    look->now_ns < lessee->resting_until_ns ||
-	    look->now_ns < lessee->held_until_ns)
+	    (look->now_ns < lessee->held_until_ns && !look->is_missed))
 		return false;
 	want(lessee, look, seen);
 	return lessee_bit(block->wanted, look->ino);
@@ -200,13 +196,14 @@ void lessee_hurry(struct lessee *lessee, const struct lessee_look *look)
 {
 	struct lessee_block *block = need_block(lessee, look->ino);
 
-	use(lessee, look->now_ns);
+	lessee_use(lessee, look->now_ns);
 	if (block == NULL || lessee_bit(block->leased, look->ino))
 		return;
 	if (block->recalled_ino == look->ino &&
 	    look->version <= block->returned_index) {
 		if (look->now_ns <
-		    block->recalled_ns + (TURN_NS << block->missed_turns))
+		    block->recalled_ns +
+			    (LESSEE_TURN_NS << block->missed_turns))
 			return;
 		block->turn_is_missed = true;
 	}
@@ -290,7 +287,7 @@ bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
 	return trusted_block(lessee, ino, now_ns) != NULL &&
 	       index >= inode->since_index &&
 	       slot_of(lessee, hash)->changing == 0 &&
-	       index >= own_index(lessee, hash);
+	       index >= slot_of(lessee, hash)->index;
 }
 
 size_t lessee_leased_blocks(const struct lessee *lessee)
@@ -300,6 +297,45 @@ size_t lessee_leased_blocks(const struct lessee *lessee)
 
 	table_for_each (&lessee->blocks, block)
 		count += lessee_any(block->leased);
+	return count;
+}
+
+/* Returns the nearest block after or before this block number; NULL if there is
+ * none. */
+static const struct lessee_block *block_beside(const struct lessee *lessee,
+					       uint64_t number, bool is_forward)
+{
+	const struct lessee_block *block, *nearest = NULL;
+
+	table_for_each (&lessee->blocks, block)
+		if (block->number != number &&
+		    (block->number > number) == is_forward &&
+		    (nearest == NULL ||
+		     (block->number < nearest->number) == is_forward))
+			nearest = block;
+	return nearest;
+}
+
+size_t lessee_leased_beside(const struct lessee *lessee, uint64_t ino,
+			    bool is_forward, uint64_t *inos, size_t max)
+{
+	const struct lessee_block *block = lessee_block_of(lessee, ino);
+	size_t count = 0;
+
+	for (size_t i = 0; i < BESIDE_BLOCKS && block != NULL; i++) {
+		for (uint64_t k = 0; k < LESSEE_BLOCK && count < max; k++) {
+			const uint64_t other =
+				block->number * LESSEE_BLOCK +
+				(is_forward ? k : LESSEE_BLOCK - 1 - k);
+
+			if (other != ino && (other > ino) == is_forward &&
+			    lessee_bit(block->leased, other))
+				inos[count++] = other;
+		}
+		block = count < max ? block_beside(lessee, block->number,
+						   is_forward)
+				    : NULL;
+	}
 	return count;
 }
 
@@ -365,10 +401,14 @@ void lessee_change_end(struct lessee *lessee, uint64_t hash, uint64_t index)
 	slot->index = lessee->newest_index;
 }
 
-void lessee_changed_all(struct lessee *lessee, uint64_t index)
+void lessee_sent_batch(struct lessee *lessee, uint64_t index, bool is_last)
 {
 	lessee->newest_index = MAX(lessee->newest_index, index);
-	lessee->floor_index = lessee->newest_index;
+	for (size_t i = 0; i < LESSEE_SLOTS; i++)
+		if (lessee->slots[i].tick > lessee->sent_tick)
+			lessee->slots[i].index = lessee->newest_index;
+	if (is_last)
+		lessee->sent_tick = lessee->tick;
 }
 
 unsigned int lessee_naming_begin(struct lessee *lessee)
@@ -387,10 +427,8 @@ void lessee_reset(struct lessee *lessee)
 	struct lessee_block *block;
 
 	lessee->reset_tick = ++lessee->tick;
-	table_for_each (&lessee->blocks, block) {
-		memset(block->leased, 0, sizeof(block->leased));
-		block->returned_tick = lessee->tick;
-	}
+	table_for_each (&lessee->blocks, block)
+		lessee_lose(lessee, block, NULL);
 	lessee->granted_count = 0;
 	lessee->must_end = true;
 }

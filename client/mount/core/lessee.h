@@ -7,7 +7,9 @@
  *	       ASK      CHECK     a reply
  *
  * RETURN clears all four, for the block of the inode that is recalled, and for
- * others that a writer waits for.
+ * others that a writer waits for. A remote mount remembers the inodes whose
+ * lease has ended as "dormant", and asks for them together at the next use
+ * (K17).
  *
  * The tick is a counter that orders events. It advances with each grant, each
  * return, and each change through this mount (an "own change"). A "look" is a
@@ -40,6 +42,10 @@
 /* A reply must be written within this time after lessee_lend(). A later reply
  * gets timeouts of 0 (K7). */
 #define LESSEE_REPLY_NS (LEASES_MARGIN_NS / 5)
+/* Another session recalls leased inodes when it wants to change one. After
+ * giving them back, the mount does not request them again for this time. That
+ * lets the other session make its change, which it retries within 100 ms. */
+#define LESSEE_TURN_NS (150 * NS_PER_MS)
 /* After a recall, the mount requests leases cautiously in the whole block of
  * inode numbers around the recalled inode. It requests an inode of that block
  * only if no other session has changed the inode for this long (K2). */
@@ -54,6 +60,8 @@ struct lessee_block {
 	uint64_t asked[LESSEE_WORDS];
 	uint64_t leased[LESSEE_WORDS];
 	uint64_t lent[LESSEE_WORDS];
+	uint64_t dormant[LESSEE_WORDS];
+	int64_t used_ns; /* when a program last used an inode of this block */
 	uint64_t granted_tick;
 	uint64_t returned_tick;
 
@@ -64,6 +72,7 @@ struct lessee_block {
 	uint64_t recalled_ino;
 	uint64_t returned_index;
 	int64_t recalled_ns;
+	bool is_busy; /* that recall came soon after another one */
 	/* After a recall, the other session needs some time to make its change.
 	 * turn_is_missed is true if lessee_hurry() has requested the recalled
 	 * inode again before that change. missed_turns counts how often that
@@ -95,11 +104,11 @@ struct lessee_seen {
 	/* When a read last showed a change by another session; 0 if none
 	 * has. */
 	int64_t foreign_ns;
-	uint64_t told_version;
-	int64_t told_ns; /* when the kernel got told_version */
-	/* The thread whose GETATTR was answered with the attributes of
-	 * told_version. It becomes -1 once the kernel has certainly processed
-	 * that answer. */
+	/* The attributes in the last reply that the kernel must take. */
+	uint64_t told_digest;
+	int64_t told_ns; /* when that reply was made */
+	/* The thread that got that reply. It becomes -1 once the kernel has
+	 * certainly processed the reply. */
 	int32_t told_caller;
 	int64_t lent_ns;
 	/* The thread that got the latest replies that let the kernel cache the
@@ -186,9 +195,9 @@ struct lessee {
 
 	/* The highest log index of a change through this mount. */
 	uint64_t newest_index;
-	/* Up to this log index, this mount may have changed any inode or
-	 * name. */
-	uint64_t floor_index;
+	/* The tick at which the last directory delegation ended. A change that
+	 * has ended later may still be in the outbox. */
+	uint64_t sent_tick;
 	struct lessee_slot slots[LESSEE_SLOTS];
 };
 
@@ -205,9 +214,12 @@ struct lessee_look {
 	/* The inode's version; 0 if the inode is under this session's directory
 	 * delegation. */
 	uint64_t version;
+	uint64_t digest; /* a hash of the values that stat(2) would show */
 	/* The reply is to a GETATTR, so the kernel certainly takes the
 	 * values. */
 	bool is_getattr;
+	/* Programs are paying a round trip for each inode of this directory. */
+	bool is_missed;
 	int32_t caller; /* the requesting thread; 0 if unknown */
 	int64_t now_ns;
 };
@@ -217,6 +229,10 @@ struct lessee_look {
  * kernel may still have older attributes (K8). */
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen);
+
+/* Records that the reply to a change gives the kernel these attributes. The
+ * kernel takes them in any case, as it does those of a GETATTR (K8). */
+void lessee_note_told(const struct lessee_look *look, struct lessee_seen *seen);
 
 /* Requests the inode's lease at once, because a program waits for it. If
  * another session has just recalled the inode, the mount first leaves that
@@ -283,6 +299,11 @@ bool lessee_proves(struct lessee *lessee, uint64_t ino, uint64_t hash,
  * leased inode. */
 size_t lessee_leased_blocks(const struct lessee *lessee);
 
+/* Fills `inos` with up to `max` leased inodes, beginning with the nearest after
+ * `ino`, or before it if !is_forward. Returns their count. */
+size_t lessee_leased_beside(const struct lessee *lessee, uint64_t ino,
+			    bool is_forward, uint64_t *inos, size_t max);
+
 /* --- making the kernel drop cached attributes (K5) --- */
 
 /* Returns the first inode in the range `run` whose attributes the kernel may
@@ -306,9 +327,10 @@ void lessee_change_begin(struct lessee *lessee, uint64_t hash);
 /* Ends a change that lessee_change_begin() has begun. `index` is the log index
  * of the change; 0 if that is unknown, or if the change made no entry. */
 void lessee_change_end(struct lessee *lessee, uint64_t hash, uint64_t index);
-/* Reports that this mount may have changed any inode in the log entries up to
- * `index`. */
-void lessee_changed_all(struct lessee *lessee, uint64_t index);
+/* Reports that a batch of delegated changes has this log index. The batch may
+ * contain any change since the last delegation ended. is_last: the batch has
+ * ended its delegation. */
+void lessee_sent_batch(struct lessee *lessee, uint64_t index, bool is_last);
 
 /* Call these around a change of names, beginning before its names are looked
  * up. Pass the result of the first function to the second. */
@@ -333,6 +355,12 @@ struct lessee_open {
 
 /* Call when the poll for recalls has reported a recall of the lease. */
 void lessee_heard(struct lessee *lessee);
+
+/* Call before a remote mount looks into its cache for a program. Returns true
+ * if the next steps will probably let the lease prove the inode's cached
+ * answers again. A dormant inode is requested, and the other dormant ones with
+ * it. */
+bool lessee_regain(struct lessee *lessee, uint64_t ino, int64_t now_ns);
 
 /* Returns when the next step is due; INT64_MAX if only a new event can make one
  * due. */

@@ -36,4 +36,26 @@ static inline bool lessee_any(const uint64_t *bits)
 	return false;
 }
 
+static inline void lessee_use(struct lessee *lessee, int64_t now_ns)
+{
+	lessee->used_ns = now_ns;
+	lessee->is_idle = false;
+}
+
+/* Ends the lease of the inodes in `going`, or of all if that is NULL. A mount
+ * on a node needs no dormant inodes: its cache does not rest on the lease. */
+static inline void lessee_lose(const struct lessee *lessee,
+			       struct lessee_block *block,
+			       const uint64_t *going)
+{
+	for (size_t i = 0; i < LESSEE_WORDS; i++) {
+		const uint64_t lost = block->leased[i] &
+				      (going != NULL ? going[i] : UINT64_MAX);
+
+		block->leased[i] &= ~lost;
+		block->dormant[i] |= lessee->singly ? lost : 0;
+	}
+	block->returned_tick = lessee->tick;
+}
+
 #endif

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "client/mount/core/lessee_blocks.h"
+#include "common/check.h"
 #include "common/treehash.h"
 #include "storaged/core/record/inode.h"
 
@@ -35,9 +36,79 @@
 #define STEP_BLOCKS (COMMAND_NUMBERS_MAX / LESSEE_BLOCK)
 #define STEP_RUNS   (COMMAND_RUNS_MAX - LESSEE_BLOCK)
 
+/* Dormant inodes are requested together with others only if a program has used
+ * their block within this time. */
+#define REGAIN_NS (3600 * NS_PER_SEC)
+
 void lessee_heard(struct lessee *lessee)
 {
 	lessee->must_check = true;
+}
+
+/* --- dormant inodes (K17) --- */
+
+/* A writer that has recalled the block needs time for its change. One that has
+ * done so twice will probably go on. */
+static bool is_quiet(const struct lessee_block *block, int64_t now_ns)
+{
+	return block->recalled_ino == 0 ||
+	       now_ns >= block->recalled_ns + (block->is_busy ? LESSEE_QUIET_NS
+							      : LESSEE_TURN_NS);
+}
+
+/* Returns how many more inodes are wanted. */
+static size_t wake_block(struct lessee_block *block)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < LESSEE_WORDS; i++) {
+		const uint64_t woken = block->dormant[i] & ~block->wanted[i] &
+				       ~block->asked[i];
+
+		block->wanted[i] |= woken;
+		count += (size_t)__builtin_popcountll(woken);
+	}
+	return count;
+}
+
+/* Wants as many dormant inodes as one request takes. */
+static void wake(struct lessee *lessee, struct lessee_block *first,
+		 int64_t now_ns)
+{
+	struct lessee_block *block;
+	size_t count = wake_block(first), block_count = 1;
+
+	table_for_each (&lessee->blocks, block) {
+		if (count > STEP_RUNS || block_count == STEP_BLOCKS)
+			break;
+		const size_t more =
+			is_quiet(block, now_ns) &&
+					now_ns < block->used_ns + REGAIN_NS
+				? wake_block(block)
+				: 0;
+
+		count += more;
+		block_count += more > 0;
+	}
+	lessee->wants = lessee->hurries = true;
+}
+
+bool lessee_regain(struct lessee *lessee, uint64_t ino, int64_t now_ns)
+{
+	struct lessee_block *block = lessee_block_of(lessee, ino);
+
+	if (block == NULL || now_ns < lessee->resting_until_ns)
+		return false;
+	lessee_use(lessee, now_ns);
+	block->used_ns = now_ns;
+	if (lessee_bit(block->leased, ino))
+		return now_ns >= lessee->confirmed_ns + LEASES_TIMEOUT_NS;
+	if (!lessee_bit(block->dormant, ino) || !is_quiet(block, now_ns))
+		return false;
+	/* The end of a lease forgets what is wanted. */
+	if (!lessee->must_end && !lessee_bit(block->asked, ino))
+		wake(lessee, block, now_ns);
+	return true;
 }
 
 /* --- what is due --- */
@@ -178,9 +249,11 @@ static void give_up(struct lessee *lessee, struct lessee_block *block,
 	for (size_t i = 0; i < LESSEE_WORDS; i++) {
 		block->wanted[i] &= ~going[i];
 		block->asked[i] &= ~going[i];
-		block->leased[i] &= ~going[i];
 	}
-	block->returned_tick = ++lessee->tick;
+	lessee->tick++;
+	lessee_lose(lessee, block, going);
+	if (block->is_busy)
+		lessee_clear(block->dormant, block->recalled_ino);
 	add_runs(step, block, going, false);
 	step->kind = LESSEE_RETURN;
 }
@@ -200,6 +273,8 @@ static void note_recall(struct lessee_block *block, uint64_t ino,
 			? MIN(block->missed_turns + 1, MISSED_TURNS_MAX)
 			: 0;
 	block->turn_is_missed = false;
+	block->is_busy = block->recalled_ino != 0 &&
+			 now_ns < block->recalled_ns + 2 * LESSEE_QUIET_NS;
 	block->recalled_ino = ino;
 	block->recalled_ns = now_ns;
 	block->returned_index = UINT64_MAX;
@@ -361,16 +436,34 @@ static void returned(struct lessee *lessee, const struct lessee_step *step,
 	lessee->must_check = true;
 }
 
+/* Keeps only the blocks with dormant inodes, and none if they would leave the
+ * next lease too little room. */
+static void forget_blocks(struct lessee *lessee)
+{
+	const size_t count = table_count(&lessee->blocks);
+
+	for (size_t i = 0; i < count; i++) {
+		struct lessee_block *block = table_first(&lessee->blocks);
+
+		if (count > LESSEE_BLOCKS_MAX / 2 ||
+		    !lessee_any(block->dormant)) {
+			table_remove(&lessee->blocks, block);
+			free(block);
+			continue;
+		}
+		CHECK(!lessee_any(block->leased));
+		memset(block->wanted, 0, sizeof(block->wanted));
+		memset(block->asked, 0, sizeof(block->asked));
+		table_move_last(&lessee->blocks, block);
+	}
+}
+
 /* Forgets the lease after a LESSEE_END. If lessee_reset() was called during
  * this step, another END is necessary, because a change with an unknown outcome
  * may take effect after this step's command. */
 static void ended(struct lessee *lessee, const struct lessee_step *step)
 {
-	struct lessee_block *block;
-
-	table_for_each (&lessee->blocks, block)
-		free(block);
-	table_fini(&lessee->blocks);
+	forget_blocks(lessee);
 	lessee->may_have = lessee->must_check = false;
 	lessee->wants = lessee->hurries = false;
 	lessee->number = lessee->recalled_ino = 0;
@@ -395,6 +488,19 @@ static void failed(struct lessee *lessee, const struct lessee_step *step,
 	}
 }
 
+/* An inode has one chance to come back, so that programs do not wait again and
+ * again for one that is held or removed. Only single inodes can be dormant. */
+static void end_dormancy(struct lessee *lessee, const struct lessee_step *step)
+{
+	for (size_t i = 0; i < step->run_count; i++) {
+		struct lessee_block *block =
+			lessee_block_of(lessee, step->runs[i].first);
+
+		if (block != NULL)
+			lessee_clear(block->dormant, step->runs[i].first);
+	}
+}
+
 void lessee_done(struct lessee *lessee, const struct lessee_step *step,
 		 const struct lessee_answer *answer, int64_t now_ns)
 {
@@ -410,4 +516,6 @@ void lessee_done(struct lessee *lessee, const struct lessee_step *step,
 		checked(lessee, step, answer);
 	else
 		returned(lessee, step, answer);
+	if (step->kind == LESSEE_CHECK)
+		end_dormancy(lessee, step);
 }

@@ -12,6 +12,7 @@
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/pool.h"
+#include "common/pastino.h"
 
 #define ROUND_THREADS 4u
 /* A lookup costs as much as so many names of a listing. */
@@ -193,8 +194,20 @@ static int name_order(const void *a, const void *b)
 		      ((const struct suspect *)b)->name);
 }
 
-/* Learns only the names that are listed. One that is renamed meanwhile may be
- * missing, so the others still need a lookup. */
+/* No listing shows the entrance to the snapshots. */
+static void learn_absences(struct suspects *suspects)
+{
+	for (size_t i = 0; i < suspects->count; i++) {
+		struct suspect *suspect = &suspects->all[i];
+
+		if (!suspect->is_known &&
+		    strcmp(suspect->name, PASTINO_TOP_NAME) != 0)
+			learn(suspects, suspect, 0);
+	}
+}
+
+/* Only a listing of one page proves that a name is absent. A longer one may
+ * miss a name that is renamed meanwhile, so such names still need a lookup. */
 static enum rfs_err list(struct raftfs *fs, struct suspects *suspects)
 {
 	struct raftfs_page page = {.end = false};
@@ -203,6 +216,7 @@ static enum rfs_err list(struct raftfs *fs, struct suspects *suspects)
 	qsort(suspects->all, suspects->count, sizeof(*suspects->all),
 	      name_order);
 	for (bool end = false; !end; raftfs_page_free(&page)) {
+		const bool is_first = cookie == 0;
 		const enum rfs_err err =
 			raftfs_readdir(fs, suspects->dir, cookie, false, &page);
 
@@ -220,6 +234,8 @@ static enum rfs_err list(struct raftfs *fs, struct suspects *suspects)
 			cookie = page.entries[i].cookie;
 		}
 		end = page.end;
+		if (is_first && end)
+			learn_absences(suspects);
 	}
 	return RFS_ERR_OK;
 }

@@ -31,6 +31,10 @@
 
 #define PATH_DEPTH_MAX 32
 
+/* A grant takes a request and a check. A check or an end may be under way. */
+#define GRANT_TRIPS	 5
+#define GRANT_COMMITS_NS (100 * NS_PER_MS)
+
 void leases_unlock(struct leases *leases)
 {
 	const int64_t due_ns = lessee_due_ns(leases->lessee);
@@ -279,9 +283,10 @@ void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino)
 
 /* --- listed inodes --- */
 
-bool leases_want(struct leases *leases, uint64_t ino)
+bool leases_want(struct leases *leases, uint64_t ino, bool is_missed)
 {
-	const struct lessee_look look = {.ino = ino, .now_ns = clock_boot_ns()};
+	const struct lessee_look look = {
+		.ino = ino, .is_missed = is_missed, .now_ns = clock_boot_ns()};
 	struct inodes_entry *entry = inodes_lock(leases->deps.inodes, ino);
 	struct lessee_seen seen = {.is_known = false};
 
@@ -311,17 +316,77 @@ void leases_want_path(struct leases *leases, uint64_t dir)
 	}
 }
 
-void leases_await_wanted(struct leases *leases, int64_t limit_ns)
-{
-	const int64_t until_raw_ns = clock_raw_ns() + limit_ns;
+/* --- waiting for a grant --- */
 
-	lessee_hurry_wanted(leases->lessee);
+/* A slow answer may have waited for something else, so it counts little. */
+void leases_time_call(struct leases *leases, const struct call *call)
+{
+	if (call->err != RFS_ERR_OK ||
+	    (call->request.op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
+	     call->request.op != DISTRIBUTED_FS__FILE_OP__OP_LOOKUP))
+		return;
+	const int64_t took_ns = clock_raw_ns() - call->begun_ns;
+	const int64_t trip_ns = leases->trip_ns;
+
+	leases->trip_ns =
+		trip_ns == 0 || took_ns < trip_ns
+			? took_ns
+			: trip_ns + MIN(took_ns - trip_ns, trip_ns) / 4;
+}
+
+static int64_t grant_ns(const struct leases *leases)
+{
+	return GRANT_COMMITS_NS + GRANT_TRIPS * leases->trip_ns;
+}
+
+/* Under the lock, which is given up meanwhile. Returns false if no step is due,
+ * or the time has passed. */
+static bool await_step(struct leases *leases, int64_t until_raw_ns)
+{
 	leases_unlock(leases);
 	leases_lock(leases);
-	while ((leases->is_stepping ||
+	return (leases->is_stepping ||
 		lessee_due_ns(leases->lessee) <= clock_boot_ns()) &&
-	       condwait_until(&leases->stepped, &leases->lock, until_raw_ns))
+	       condwait_until(&leases->stepped, &leases->lock, until_raw_ns);
+}
+
+void leases_await_wanted(struct leases *leases, int64_t saved_ns)
+{
+	const int64_t until_raw_ns =
+		clock_raw_ns() + MIN(saved_ns, grant_ns(leases));
+
+	lessee_hurry_wanted(leases->lessee);
+	while (await_step(leases, until_raw_ns))
 		continue;
+}
+
+/* On a very long link, a confirmation expires soon after it has arrived. */
+void leases_regain(struct leases *leases, uint64_t ino)
+{
+	if (!leases->is_enabled || !leases->lessee->singly ||
+	    leases->trip_ns > LEASES_TIMEOUT_NS / 2)
+		return;
+	const int64_t until_raw_ns = clock_raw_ns() + grant_ns(leases);
+
+	leases_lock(leases);
+	while (lessee_regain(leases->lessee, ino, clock_boot_ns()) &&
+	       await_step(leases, until_raw_ns))
+		continue;
+	leases_unlock(leases);
+}
+
+void leases_leave(struct leases *leases)
+{
+	if (!leases->is_enabled)
+		return;
+	const int64_t until_raw_ns = clock_raw_ns() + grant_ns(leases);
+
+	leases_lock(leases);
+	if (leases->lessee->may_have)
+		lessee_reset(leases->lessee);
+	while (leases->lessee->must_end && await_step(leases, until_raw_ns))
+		continue;
+	leases_unlock(leases);
 }
 
 /* --- steps --- */

@@ -50,6 +50,8 @@ struct leases {
 	struct worker_thread thread;
 	struct lessee_step *step; /* used only by `thread` */
 	struct worker_thread gatekeeper;
+	/* How long the node takes to answer a short read; 0 if unknown. */
+	_Atomic int64_t trip_ns;
 
 	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t stepped;
@@ -97,6 +99,10 @@ void leases_fini(struct leases *leases);
 void leases_pause(struct leases *leases);
 void leases_resume(struct leases *leases);
 
+/* Gives the lease back before a suspend, so that no writer waits for its break.
+ * Waits briefly for the cluster. */
+void leases_leave(struct leases *leases);
+
 /* Makes the kernel drop all cached attributes if the host was suspended or
  * paused since the last call. Returns true if the kernel may have had any. */
 bool leases_drop_if_slept(struct leases *leases);
@@ -118,16 +124,25 @@ void leases_reset(struct leases *leases);
  * changes the file. */
 void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino);
 
+/* Call after each call to the node. It measures leases->trip_ns. */
+void leases_time_call(struct leases *leases, const struct call *call);
+
+/* Call before a remote mount looks into its cache for a program. If the inode's
+ * lease has ended or is unconfirmed, this waits briefly for it (K17). */
+void leases_regain(struct leases *leases, uint64_t ino);
+
 /* The next three functions need leases->lock. This one marks an inode from a
  * directory listing, so that its lease will be requested. Returns false if the
- * inode is leased already, or not worth requesting. */
-bool leases_want(struct leases *leases, uint64_t ino);
+ * inode is leased already, or not worth requesting. is_missed is as in struct
+ * lessee_look. */
+bool leases_want(struct leases *leases, uint64_t ino, bool is_missed);
 /* Marks this directory and its ancestors, so that their leases will be
  * requested (lessee_want_passed()). */
 void leases_want_path(struct leases *leases, uint64_t dir);
-/* Requests the leases of all marked inodes at once, and waits up to limit_ns
- * for them. Releases leases->lock while it waits. */
-void leases_await_wanted(struct leases *leases, int64_t limit_ns);
+/* Requests the leases of all marked inodes at once. It waits for them as long
+ * as a grant usually takes, but no longer than the time saved_ns that they will
+ * save. Releases leases->lock while it waits. */
+void leases_await_wanted(struct leases *leases, int64_t saved_ns);
 
 struct leases_counts {
 	/* The number of blocks that contain a leased inode. A block is a range

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "common/os/keyhash.h"
 #include "common/pastino.h"
 #include "common/treehash.h"
 
@@ -48,20 +49,51 @@ static bool is_lendable(struct leases *leases, const struct raftfs_attr *attr)
 	       !files_has_dirty(leases->deps.files, attr->ino);
 }
 
+/* The access time may be old anyway, since a read recalls no lease. */
+static struct lessee_look
+look_of(const struct lend *lend, const struct raftfs_attr *attr, int64_t now_ns)
+{
+	const uint64_t values[] = {
+		attr->mode,
+		attr->nlink,
+		attr->uid,
+		attr->gid,
+		attr->size,
+		attr->blocks,
+		(uint64_t)attr->mtime_ns,
+		(uint64_t)attr->ctime_ns,
+	};
+
+	return (struct lessee_look){
+		.tick = lend->tick,
+		.ino = attr->ino,
+		.version = attr->version,
+		.digest = keyhash(values, sizeof(values)),
+		.is_getattr = lend->kind == DEADLINE_ATTR,
+		.caller = lend->request.caller.thread,
+		.now_ns = now_ns,
+	};
+}
+
+void lend_note_told(const struct lend *lend, const struct raftfs_attr *attr)
+{
+	const struct lessee_look look = look_of(lend, attr, clock_boot_ns());
+	struct inodes *inodes = lend->leases->deps.inodes;
+	struct inodes_entry *entry = inodes_lock(inodes, attr->ino);
+
+	if (entry == NULL)
+		return;
+	lessee_note_told(&look, &entry->seen);
+	inodes_unlock(inodes, entry);
+}
+
 /* Under the lock, as are the next ones. */
 static int64_t lend_attributes(const struct lend *lend,
 			       const struct raftfs_attr *attr, bool lendable,
 			       struct lent_now now)
 {
 	struct leases *leases = lend->leases;
-	const struct lessee_look look = {
-		.tick = lend->tick,
-		.ino = attr->ino,
-		.version = attr->version,
-		.is_getattr = lend->kind == DEADLINE_ATTR,
-		.caller = lend->request.caller.thread,
-		.now_ns = now.lease_ns,
-	};
+	const struct lessee_look look = look_of(lend, attr, now.lease_ns);
 	struct inodes_entry *entry =
 		inodes_lock(leases->deps.inodes, attr->ino);
 

@@ -51,6 +51,9 @@ struct lend_timeouts lend_entry(struct lend *lend,
  * to GETATTR. Call it after gate_pass(). */
 double lend_attr(struct lend *lend, const struct raftfs_attr *attr);
 
+/* Call before the reply to a change, if that reply has attributes (K8). */
+void lend_note_told(const struct lend *lend, const struct raftfs_attr *attr);
+
 struct lend_made {
 	struct lent_place place;
 	/* The new inode. Its lookup count must have been raised with

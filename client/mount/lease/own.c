@@ -47,7 +47,10 @@ void own_after_command(struct leases *leases, const struct call *call)
 		return;
 	leases_lock(leases);
 	if (is_batch)
-		lessee_changed_all(leases->lessee, index);
+		lessee_sent_batch(
+			leases->lessee, index,
+			call->err == RFS_ERR_OK &&
+				(call->request.flags & COMMAND_HOLD_END));
 	for (size_t i = 0; i < 2 && inos[i] != 0 && !is_batch; i++)
 		lessee_change_end(leases->lessee, treehash_inode(inos[i]),
 				  index);

@@ -43,6 +43,8 @@ void suspend_order(struct suspend *suspend, int64_t stamp_ns, int64_t pause_ns)
 	}
 	pthread_mutex_unlock(&suspend->lock);
 	(void)eventfd_write(suspend->wake_fd, 1);
+	if (pause_ns > 0)
+		leases_leave(suspend->leases);
 }
 
 /* Returns the timeout for poll(2). */

@@ -80,6 +80,7 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	}
 	enum rfs_err err = files_show(&mount->files, &fs, ino);
 
+	leases_regain(&mount->leases, ino);
 	lend_begin(&lend, &mount->leases, mount_request(req), DEADLINE_ATTR);
 	if (err == RFS_ERR_OK)
 		err = mount_getattr(mount, &fs, ino, &attr);

@@ -448,6 +448,9 @@ void changes_serve(fuse_req_t req, struct change *change)
 	 * request can overtake this thread. Its names end after the reply. */
 	if (has_lease)
 		own_end(&own, err, &change->attr, &entry);
+	if (has_lease && err == RFS_ERR_OK &&
+	    (has_entry(kind) || kind->reply == CHANGE_REPLY_ATTR))
+		lend_note_told(&own.lend, &change->attr);
 	if (change->has_found)
 		entry.attr_timeout = entry.entry_timeout = 0;
 	const bool restarts =

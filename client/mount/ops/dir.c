@@ -90,6 +90,7 @@ struct dir {
 	size_t name_bytes;
 	struct dir_attrs latest;
 	size_t ahead_count; /* the entries that dir_ahead() has had */
+	size_t plus_count;  /* the entries at the last READDIRPLUS */
 	uint64_t after;	    /* the list begins after this cookie */
 	uint64_t cookie;    /* the next page does */
 	bool is_hashed;	    /* the list is whole, and its offsets are HASHED */
@@ -116,6 +117,7 @@ static void forget(struct dir *dir)
 	dir->latest = (struct dir_attrs){.attrs = NULL};
 	dir->count = 0;
 	dir->ahead_count = 0;
+	dir->plus_count = 0;
 	dir->name_bytes = 0;
 	dir->after = 0;
 	dir->cookie = 0;
@@ -389,6 +391,8 @@ static void keep_listing(struct mount *mount, uint64_t ino,
 		sizeof(struct listing_head) + entry_bytes + dir->name_bytes;
 	struct listing_head *listing = malloc(bytes);
 
+	cache_keep_names(&mount->cache, ino, dir->index, dir->names,
+			 dir->count);
 	if (listing == NULL)
 		return;
 	*listing = (struct listing_head){dir->count, dir->index};
@@ -434,6 +438,12 @@ static bool take_listing(struct mount *mount, struct raftfs *fs, uint64_t ino,
 	}
 	free(listing);
 	return taken;
+}
+
+void dir_prepare_lookup(struct mount *mount, struct raftfs *fs, uint64_t dir,
+			const char *name)
+{
+	dir_ahead_lookup(mount, fs, dir, name, keep_whole_page);
 }
 
 /* --- held directories --- */
@@ -495,12 +505,15 @@ static bool take_held(struct mount *mount, struct raftfs *fs, uint64_t ino,
 
 /* --- reading --- */
 
-/* Attributes beforehand, as far as the cache has room for them. */
+/* Attributes beforehand, as far as the cache has room for them. The kernel
+ * sends READDIRPLUS while a program looks at the entries, which moves that
+ * window. */
 static bool is_worth_attributes(const struct mount *mount,
 				const struct dir *dir)
 {
 	return mount->cache.table != NULL &&
-	       dir->count < mount->cache.bytes_max / KNOWN_BYTES / 2;
+	       dir->count - dir->plus_count <
+		       mount->cache.bytes_max / KNOWN_BYTES / 2;
 }
 
 /* Without memory, the entries of the page have no attributes. */
@@ -789,7 +802,7 @@ static bool needs_lease(const struct fill *fill, const struct dir *dir,
 {
 	return lends(fill) && at >= dir->ahead_count && !dir->is_hashed &&
 	       !fill->is_repeated && !pastino_is(fill->ino) &&
-	       is_worth_attributes(fill->mount, dir);
+	       fill->mount->cache.table != NULL;
 }
 
 /* The reply has lent nothing yet, so its look can begin anew, after the grant.
@@ -807,8 +820,10 @@ static void lease_names(struct fill *fill, struct dir *dir, size_t at)
 		entries[i].mode = dir->entries[at + i].mode;
 	}
 	dir_ahead(fill->mount, fill->fs,
-		  &(struct dir_ahead_part){fill->ino, entries, count,
-					   keep_whole_page});
+		  &(struct dir_ahead_part){.dir = fill->ino,
+					   .entries = entries,
+					   .count = count,
+					   .keep = keep_whole_page});
 	free(entries);
 	begin_look(fill);
 }
@@ -821,6 +836,8 @@ static enum rfs_err fill_names(struct fill *fill, struct dir *dir,
 		begins ? begin_at(fill->mount, fill->fs, fill->ino, dir, offset)
 		       : RFS_ERR_OK;
 
+	if (fill->plus)
+		dir->plus_count = dir->count;
 	for (size_t at = index_after(dir, offset); err == RFS_ERR_OK; at++) {
 		err = read_up_to(fill->mount, fill->fs, fill->ino, dir, at,
 				 fill->plus);

@@ -16,18 +16,26 @@
 
 #include "client/mount/mount.h"
 
-/* The entries of a directory that the kernel will get in the next reply. */
+/* Puts the whole listing of a directory into the cache. */
+typedef void dir_ahead_keep(struct mount *mount, uint64_t dir,
+			    const struct raftfs_page *page);
+
+/* The entries of a directory that programs will probably look at next. */
 struct dir_ahead_part {
 	uint64_t dir;
 	const struct raftfs_entry *entries; /* only `ino` and `mode` are used */
 	size_t count;
-	/* Puts the whole listing of another directory into the cache. */
-	void (*keep)(struct mount *mount, uint64_t dir,
-		     const struct raftfs_page *page);
+	bool is_missed; /* they come from dir_ahead_lookup() */
+	dir_ahead_keep *keep;
 };
 
 /* Requests the lease of the entries' inodes, and waits a short time for it. */
 void dir_ahead(struct mount *mount, struct raftfs *fs,
 	       const struct dir_ahead_part *part);
+
+/* Call before a LOOKUP. If a remote mount's cache lacks the answer, this may
+ * regain the lease (K17), or list the directory (K18). */
+void dir_ahead_lookup(struct mount *mount, struct raftfs *fs, uint64_t dir,
+		      const char *name, dir_ahead_keep *keep);
 
 #endif

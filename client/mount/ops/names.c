@@ -26,6 +26,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	    exports_lookup(req, parent, name))
 		return;
 	deleg_acquire_named(&mount->deleg, &fs, parent, name);
+	dir_prepare_lookup(mount, &fs, parent, name);
 	lend_begin(&lend, &mount->leases, mount_request(req), DEADLINE_ENTRY);
 	enum rfs_err err = dentries_find(mount, &fs, parent, name, &attr);
 	const bool is_held =
@@ -448,8 +449,11 @@ void names_readlink(fuse_req_t req, fuse_ino_t ino)
 	struct raftfs fs = mount_fs(req);
 	enum rfs_err err;
 
-	if (!deleg_readlink(&mount->deleg, ino, &target, &err))
+	if (!deleg_readlink(&mount->deleg, ino, &target, &err)) {
+		prefetch_values(&mount->prefetch, &fs, PREFETCH_TARGETS, ino,
+				NULL);
 		err = cache_readlink(&mount->cache, &fs, ino, &target);
+	}
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "readlink", ino, orphans_look_again(err));
 		return;

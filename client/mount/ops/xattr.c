@@ -223,9 +223,12 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 		return;
 	}
 	if (!deleg_getxattr(&mount->deleg, &fs, ino, name, value, bytes, &got,
-			    &err))
+			    &err)) {
+		prefetch_values(&mount->prefetch, &fs, PREFETCH_XATTRS, ino,
+				name);
 		err = cache_getxattr(&mount->cache, &fs, ino, name, value,
 				     bytes, &got);
+	}
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount, ino))
 		err = RFS_ERR_NODATA;
 	if (err == RFS_ERR_OK && earlier_hides_xattr(ino, name, bytes, got))
@@ -270,9 +273,12 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 		return;
 	}
 	if (!deleg_listxattr(&mount->deleg, ino, names, XATTR_LIST_MAX, &got,
-			     &err))
+			     &err)) {
+		prefetch_values(&mount->prefetch, &fs, PREFETCH_XATTR_LISTS,
+				ino, NULL);
 		err = cache_listxattr(&mount->cache, &fs, ino, names,
 				      XATTR_LIST_MAX, &got);
+	}
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount_of(req), ino)) {
 		err = RFS_ERR_OK;
 		got = 0;

@@ -8,6 +8,7 @@
 	X(LENT_NAMES, "looks at names that a kernel had", true)                \
 	X(LEASE_PROOFS, "answers from a remote mount's cache", true)           \
 	X(LEASE_RETURNS, "recalls of a lease answered", true)                  \
+	X(LEASES_REGAINED, "dormant inodes asked for again", true)             \
 	X(LEASE_BREAKS, "entries that break leases", true)                     \
 	X(LEASE_DOUBTS, "changes under a lease with unknown outcome", false)   \
 	X(LEASE_BATCHES, "changes under a lease and a hold", true)             \

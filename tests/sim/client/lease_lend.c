@@ -86,6 +86,7 @@ static struct lessee_look look_of(const struct lease_request *request,
 		.tick = request->tick,
 		.ino = read->attr.ino,
 		.version = read->attr.version,
+		.digest = read->attr.version,
 		.is_getattr = read->place == LEASE_NO_PLACE,
 		.caller = read->place == LEASE_NO_PLACE ? request->thread : 0,
 		.now_ns = now.lease_ns};

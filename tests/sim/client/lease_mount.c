@@ -14,6 +14,7 @@
 
 #define CALL_LIMIT_NS (2 * NS_PER_SEC)
 #define WAKE_UP_NS    (100 * NS_PER_US)
+#define BEHIND_NS     (20 * NS_PER_MS)
 #define STALL_CHANCE  0.004
 
 static struct port *port_of(const struct lease_mount *mount)
@@ -151,10 +152,35 @@ static void on_read(void *ctx, struct call *call)
 	read->done(read->ctx);
 }
 
+static void read_again(void *read)
+{
+	lease_mount_read(read);
+}
+
+/* Unlike the product, it does not wait for a lease that it regains. */
+static void regain(struct lease_mount *mount, uint64_t ino)
+{
+	const bool hurried = mount->lessee->hurries;
+
+	if (!mount->kernel.remote ||
+	    !lessee_regain(mount->lessee, ino, port_boot_ns(port_of(mount))))
+		return;
+	if (mount->lessee->hurries && !hurried)
+		world_cover(mount->world, COVER_LEASES_REGAINED);
+	lease_mount_wake(mount);
+}
+
 void lease_mount_read(struct lease_read *read)
 {
 	struct lease_mount *mount = read->mount;
 
+	if (mount->is_behind) {
+		port_after(port_of(mount), BEHIND_NS, read_again, read);
+		return;
+	}
+	regain(mount, read->place == LEASE_NO_PLACE
+			      ? read->ino
+			      : lease_mount_place(mount, read->place).dir);
 	read->err = RFS_ERR_OK;
 	read->attr = (struct lease_attr){.ino = 0};
 	if (is_known(read)) {
@@ -206,7 +232,7 @@ static void check_cache(struct lease_mount *mount)
 void lease_mount_check(struct lease_mount *mount)
 {
 	lease_kernel_check(&mount->kernel, mount->deleg_core_session);
-	if (mount->kernel.remote && !mount->is_dead)
+	if (mount->kernel.remote && !mount->is_dead && !mount->is_behind)
 		check_cache(mount);
 }
 

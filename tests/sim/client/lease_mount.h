@@ -69,7 +69,10 @@ struct lease_mount {
 	int64_t due_ns; /* when step_timer fires */
 	bool is_stepping;
 	struct listener listener;
-	bool has_heard; /* The listener rests after a recall. */
+	bool has_heard;	 /* The listener rests after a recall. */
+	bool is_holding; /* A mount has one directory delegation at a time. */
+	/* The cluster lacks a delegated change, so reads wait (H7). */
+	bool is_behind;
 	/* The last session that asked for a directory delegation. */
 	uint64_t deleg_core_session;
 

@@ -103,14 +103,20 @@ static void take_reply(void *ctx)
 	free(change);
 }
 
+static void end_hashes(struct change *change)
+{
+	for (size_t i = 0; i < change->hash_count; i++)
+		lessee_change_end(change->mount->lessee, change->hashes[i], 0);
+	change->hash_count = 0;
+}
+
 static void write_reply(void *ctx)
 {
 	struct change *change = ctx;
 	struct lease_mount *mount = change->mount;
 	const struct lent_now now = lease_mount_now(mount);
 
-	for (size_t i = 0; i < change->hash_count; i++)
-		lessee_change_end(mount->lessee, change->hashes[i], 0);
+	end_hashes(change);
 	if (change->unnames)
 		lessee_naming_end(mount->lessee, change->phase);
 	if (change->err == RFS_ERR_OK && change->place_count == 1)
@@ -192,7 +198,9 @@ static void on_batch(void *ctx, struct call *call)
 
 	if (call->err == RFS_ERR_OK)
 		world_cover(change->mount->world, COVER_LEASE_BATCHES);
-	lessee_changed_all(change->mount->lessee, index_of(call));
+	lessee_sent_batch(change->mount->lessee, index_of(call),
+			  call->err == RFS_ERR_OK);
+	change->mount->is_behind = change->mount->is_holding = false;
 	end_call(change, call);
 }
 
@@ -219,7 +227,8 @@ static void send_batch(void *ctx)
 	library_run(call, on_batch, change);
 }
 
-/* Others ask for leases while the hold lasts. */
+/* A delegated change ends before its batch is sent. Others ask for leases while
+ * the hold lasts. */
 static void on_numbers(void *ctx, struct call *call)
 {
 	struct change *change = ctx;
@@ -227,6 +236,8 @@ static void on_numbers(void *ctx, struct call *call)
 
 	if (call->err == RFS_ERR_OK && !change->unnames)
 		change->new_ino = call->reply->value;
+	end_hashes(change);
+	mount->is_behind = true;
 	port_after(mount->library->port,
 		   world_exponential(mount->world, 100 * NS_PER_MS), send_batch,
 		   change);
@@ -244,6 +255,7 @@ static void on_hold(void *ctx, struct call *call)
 		const bool retries = call->err == RFS_ERR_LOCKED &&
 				     ++change->hold_tries < HOLD_TRIES;
 
+		mount->is_holding = retries;
 		port_after(mount->library->port, HOLD_GAP_NS,
 			   retries ? ask_for_hold : send_command, change);
 		return;
@@ -276,8 +288,8 @@ static bool takes_hold(struct change *change)
 	const DistributedFs__FileOp op = change->command.op;
 
 	change->session = mount->library->inflight.session.id;
-	return mount->group->holds && change->session != 0 &&
-	       (op == OP(CREATE) || op == OP(UNLINK)) &&
+	return mount->group->holds && !mount->is_holding &&
+	       change->session != 0 && (op == OP(CREATE) || op == OP(UNLINK)) &&
 	       world_chance(mount->world, HOLD_CHANCE);
 }
 
@@ -319,6 +331,7 @@ static void begin(struct change *change)
 		write_reply(change);
 	} else if (takes_hold(change)) {
 		mount->deleg_core_session = change->session;
+		mount->is_holding = true;
 		lease_mount_later(mount, ask_for_hold, change);
 	} else {
 		lease_mount_later(mount, send_command, change);

@@ -75,6 +75,10 @@ static enum fake_verdict answer(void *ctx,
 		break;
 	case DISTRIBUTED_FS__FILE_OP__OP_READLINK:
 	case DISTRIBUTED_FS__FILE_OP__OP_GETXATTR:
+		if (request->name.len == strlen("user.none")) {
+			reply->err = RFS_ERR_NODATA;
+			break;
+		}
 		reply->data.data = (uint8_t *)"text";
 		reply->data.len = 4;
 		break;
@@ -480,6 +484,92 @@ static void values_and_link_targets_are_kept(void **state)
 			 RFS_ERR_RANGE);
 }
 
+static enum rfs_err size_of_xattr(struct scene *scene, const char *name,
+				  size_t *got)
+{
+	return cache_getxattr(&scene->cache, scene->fs, FILE1, name, NULL, 0,
+			      got);
+}
+
+static void sizes_and_absent_values_are_kept(void **state)
+{
+	struct scene *scene = *state;
+	size_t got = 0;
+
+	scene->xattr_bytes = 10;
+	know(scene);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(size_of_xattr(scene, "user.a", &got),
+				 RFS_ERR_OK);
+		assert_int_equal(got, 4);
+		assert_int_equal(size_of_xattr(scene, "user.none", &got),
+				 RFS_ERR_NODATA);
+	}
+	assert_int_equal(scene->questions, 3);
+	commit_change(scene, treehash_inode(FILE1));
+	assert_int_equal(size_of_xattr(scene, "user.none", &got),
+			 RFS_ERR_NODATA);
+	assert_int_equal(scene->questions, 4);
+}
+
+static void a_name_that_a_listing_lacks_is_absent_until_marked(void **state)
+{
+	struct scene *scene = *state;
+	uint64_t ino = 1;
+
+	cache_keep_names(&scene->cache, DIR, 10, "one\0file", 2);
+	assert_false(cache_known_name(&scene->cache, DIR, "file", &ino));
+	assert_true(cache_known_name(&scene->cache, DIR, "other", &ino));
+	assert_int_equal(ino, 0);
+	commit_change(scene, treehash_name(DIR, "other", 5));
+	assert_false(cache_known_name(&scene->cache, DIR, "other", &ino));
+}
+
+static void fetch_content(struct scene *scene, uint64_t version)
+{
+	const struct look_question read = {
+		.op = DISTRIBUTED_FS__FILE_OP__OP_READ};
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	give_attr(scene, &reply);
+	reply.attr->version = version;
+	reply.attr->size = 4;
+	reply.data = (ProtobufCBinaryData){4, (uint8_t *)"text"};
+	cache_keep_answer(
+		&scene->cache, scene->fs, &read,
+		&(struct call){.request.ino = FILE1, .reply = &reply});
+}
+
+/* Returns the bytes at this offset; 0 if they are not cached. */
+static size_t read_content(struct scene *scene, uint64_t offset, size_t bytes)
+{
+	char part[8];
+	uint64_t version;
+
+	if (!cache_read(&scene->cache, scene->fs, FILE1, offset, part, &bytes,
+			&version))
+		return 0;
+	assert_memory_equal(part, &"text"[offset], bytes);
+	return bytes;
+}
+
+static void content_is_given_once_and_only_of_the_present(void **state)
+{
+	struct scene *scene = *state;
+
+	know(scene);
+	fetch_content(scene, 1);
+	assert_int_equal(read_content(scene, 0, 3), 3);
+	assert_int_equal(read_content(scene, 3, 8), 1);
+	assert_int_equal(read_content(scene, 0, 8), 0);
+	fetch_content(scene, 1);
+	commit_change(scene, treehash_inode(FILE1));
+	assert_int_equal(read_content(scene, 0, 8), 0);
+	assert_int_equal(size_of(scene), scene->size);
+	fetch_content(scene, 2);
+	assert_int_equal(read_content(scene, 0, 8), 0);
+}
+
 static void a_listing_goes_with_its_directory(void **state)
 {
 	struct scene *scene = *state;
@@ -580,6 +670,9 @@ int main(void)
 		TEST(values_and_link_targets_are_kept),
 		TEST(a_directory_that_was_empty_has_only_marked_names),
 		TEST(a_renamed_file_has_left_its_only_name),
+		TEST(sizes_and_absent_values_are_kept),
+		TEST(a_name_that_a_listing_lacks_is_absent_until_marked),
+		TEST(content_is_given_once_and_only_of_the_present),
 		TEST(a_listing_goes_with_its_directory),
 		cmocka_unit_test_setup_teardown(of_size_0_it_keeps_nothing,
 						set_up_off, tear_down),

@@ -196,7 +196,7 @@ static void new_attributes_settle_before_they_are_lent(void **state)
 
 	(void)state;
 	assert_true(lessee_see(lessee, &look, &seen));
-	look.version++;
+	look.digest++;
 	assert_false(lessee_see(lessee, &look, &seen));
 	look.now_ns += NS_PER_SEC;
 	assert_false(lessee_see(lessee, &look, &seen));
@@ -217,7 +217,7 @@ static void only_the_thread_that_was_told_settles_them_early(void **state)
 	look.is_getattr = true;
 	look.caller = 7;
 	assert_true(lessee_see(lessee, &look, &seen));
-	look.version++;
+	look.digest++;
 	assert_false(lessee_see(lessee, &look, &seen));
 	look.caller = 8;
 	assert_false(lessee_see(lessee, &look, &seen));
@@ -285,13 +285,45 @@ static void a_change_without_an_index_counts_as_the_newest(void **state)
 	assert_false(proves(49));
 }
 
-static void a_batch_voids_all_older_proofs(void **state)
+static void change(uint64_t ino)
+{
+	lessee_change_begin(lessee, treehash_inode(ino));
+	lessee_change_end(lessee, treehash_inode(ino), 0);
+}
+
+static void a_batch_voids_what_its_delegation_has_changed(void **state)
 {
 	(void)state;
 	lease(FILE_INO);
-	lessee_changed_all(lessee, 50);
+	change(FILE_INO + 1);
+	lessee_sent_batch(lessee, 40, false);
+	assert_true(proves(TEST_VERSION));
+	change(FILE_INO);
+	lessee_sent_batch(lessee, 50, false);
 	assert_false(proves(49));
-	assert_true(proves(50));
+	lessee_sent_batch(lessee, 60, true);
+	assert_false(proves(59));
+	lessee_sent_batch(lessee, 70, false);
+	assert_true(proves(60));
+}
+
+static void the_reply_to_an_own_change_settles_its_values(void **state)
+{
+	struct lessee_seen seen = {0};
+	struct lessee_look look = look_at(FILE_INO);
+
+	(void)state;
+	look.caller = 7;
+	assert_true(lessee_see(lessee, &look, &seen));
+	look.digest++;
+	lessee_note_told(&look, &seen);
+	look.version++;
+	look.caller = 8;
+	assert_false(lessee_see(lessee, &look, &seen));
+	look.caller = 7;
+	assert_true(lessee_see(lessee, &look, &seen));
+	look.digest++;
+	assert_false(lessee_see(lessee, &look, &seen));
 }
 
 static void a_reply_to_another_thread_may_be_under_way(void **state)
@@ -490,6 +522,142 @@ static void too_many_blocks_end_the_lease(void **state)
 	assert_int_equal(table_count(&lessee->blocks), 0);
 }
 
+/* --- dormant inodes --- */
+
+static bool regains(uint64_t ino)
+{
+	return lessee_regain(lessee, ino, now_ns);
+}
+
+static void lease_two_remotely(void)
+{
+	test_lessee_begin(true);
+	see(FAR_INO);
+	lease(FILE_INO);
+}
+
+static void let_lease_end(void)
+{
+	now_ns += 14 * NS_PER_SEC;
+	settle();
+	assert_false(lessee->may_have);
+}
+
+static void the_next_use_asks_for_all_that_an_idle_lease_had(void **state)
+{
+	(void)state;
+	lease_two_remotely();
+	let_lease_end();
+	assert_int_equal(lessee_due_ns(lessee), INT64_MAX);
+	assert_false(proves(TEST_VERSION));
+	assert_false(regains(FILE_INO + 1));
+	assert_true(regains(FILE_INO));
+	succeed(LESSEE_ASK);
+	assert_true(step_has(FILE_INO) && step_has(FAR_INO));
+	assert_true(regains(FAR_INO));
+	assert_false(proves(TEST_VERSION));
+	succeed(LESSEE_CHECK);
+	assert_false(regains(FILE_INO) || regains(FAR_INO));
+	assert_true(proves(TEST_VERSION));
+	assert_int_equal(next(), LESSEE_WAIT);
+}
+
+static void a_change_during_the_pause_voids_the_proof(void **state)
+{
+	const uint64_t stretch[] = {FILE_INO, FILE_INO + 1};
+
+	(void)state;
+	lease_two_remotely();
+	let_lease_end();
+	assert_true(regains(FILE_INO));
+	succeed(LESSEE_ASK);
+	assert_int_equal(next(), LESSEE_CHECK);
+	lessee_done(lessee, &step,
+		    &(struct lessee_answer){.number = TEST_LEASE + 1,
+					    .count = 1,
+					    .stretches = stretch,
+					    .versions = &(uint64_t){50}},
+		    now_ns);
+	assert_false(proves(49));
+	assert_true(proves(50));
+	/* It was not granted, so nobody waits for it again. */
+	assert_false(regains(FAR_INO));
+}
+
+static void a_lease_that_was_broken_in_a_sleep_comes_back(void **state)
+{
+	(void)state;
+	lease_two_remotely();
+	now_ns += 5 * NS_PER_SEC;
+	assert_true(regains(FILE_INO));
+	assert_int_equal(next(), LESSEE_CHECK);
+	end_step((struct lessee_answer){.number = 0});
+	assert_true(regains(FILE_INO));
+	succeed(LESSEE_END);
+	assert_true(regains(FILE_INO));
+	settle();
+	assert_true(lend(FAR_INO) > 0);
+}
+
+static void a_block_that_is_recalled_twice_stays_away_longer(void **state)
+{
+	(void)state;
+	lease_two_remotely();
+	lease(FILE_INO + 1);
+	for (int turn = 0; turn < 2; turn++) {
+		hear_recall(FILE_INO);
+		succeed(LESSEE_RETURN);
+		assert_false(regains(FILE_INO + 1));
+		now_ns += LESSEE_TURN_NS;
+		assert_int_equal(regains(FILE_INO + 1), turn == 0);
+		settle();
+		assert_int_equal(lend(FILE_INO) > 0, turn == 0);
+	}
+	now_ns += LESSEE_QUIET_NS;
+	assert_true(regains(FILE_INO + 1));
+	settle();
+	assert_true(lend(FILE_INO + 1) > 0);
+	assert_int_equal(lend(FILE_INO), 0);
+}
+
+static void one_use_wakes_a_bounded_number_of_recent_inodes(void **state)
+{
+	const uint64_t count = 8 * LESSEE_BLOCK;
+
+	(void)state;
+	test_lessee_begin(true);
+	for (uint64_t ino = 1; ino < count; ino++)
+		see(ino);
+	for (int i = 0; i < 4; i++)
+		settle();
+	let_lease_end();
+	assert_true(regains(count - 1));
+	settle();
+	assert_in_range(lessee_leased_blocks(lessee), 2, 4);
+	assert_true(lend(count - 1) > 0);
+	let_lease_end();
+	now_ns += 7200 * NS_PER_SEC;
+	assert_true(regains(1));
+	settle();
+	assert_int_equal(lessee_leased_blocks(lessee), 1);
+}
+
+static void neighbours_are_the_nearest_leased_inodes(void **state)
+{
+	uint64_t inos[3];
+
+	(void)state;
+	lease_two_remotely();
+	see(FILE_INO + 7);
+	lease(9 * LESSEE_BLOCK);
+	assert_int_equal(lessee_leased_beside(lessee, FILE_INO, true, inos, 2),
+			 2);
+	assert_true(inos[0] == FILE_INO + 7 && inos[1] == FAR_INO);
+	assert_int_equal(lessee_leased_beside(lessee, FAR_INO, false, inos, 3),
+			 2);
+	assert_true(inos[0] == FILE_INO + 7 && inos[1] == FILE_INO);
+}
+
 /* --- random courses --- */
 
 #define NUMBERS (uint64_t)(100 * LESSEE_BLOCK)
@@ -554,6 +722,7 @@ static void steps_are_sound_and_only_leased_inodes_are_lent(void **state)
 
 			for (uint64_t i = 0; i < looks; i++)
 				see(1 + prng_below(&prng, NUMBERS - 1));
+			(void)regains(1 + prng_below(&prng, NUMBERS - 1));
 			now_ns += looks > 0 ? 60 * NS_PER_MS : NS_PER_SEC;
 			take_random_step(&prng);
 			for (uint64_t ino = 1 + turn % 97; ino < NUMBERS;
@@ -587,7 +756,8 @@ int main(void)
 		TEST(a_newer_neighbour_leaves_a_proof_alone),
 		TEST(an_own_change_voids_looks_and_proofs),
 		TEST(a_change_without_an_index_counts_as_the_newest),
-		TEST(a_batch_voids_all_older_proofs),
+		TEST(a_batch_voids_what_its_delegation_has_changed),
+		TEST(the_reply_to_an_own_change_settles_its_values),
 		TEST(a_reply_to_another_thread_may_be_under_way),
 		TEST(a_grant_waits_for_older_changes_of_names),
 		TEST(a_recall_returns_the_block_but_for_open_files),
@@ -599,6 +769,12 @@ int main(void)
 		TEST(a_reset_during_a_step_outlasts_it),
 		TEST(an_unused_lease_is_returned),
 		TEST(too_many_blocks_end_the_lease),
+		TEST(the_next_use_asks_for_all_that_an_idle_lease_had),
+		TEST(a_change_during_the_pause_voids_the_proof),
+		TEST(a_lease_that_was_broken_in_a_sleep_comes_back),
+		TEST(a_block_that_is_recalled_twice_stays_away_longer),
+		TEST(one_use_wakes_a_bounded_number_of_recent_inodes),
+		TEST(neighbours_are_the_nearest_leased_inodes),
 		TEST(steps_are_sound_and_only_leased_inodes_are_lent),
 	};
 
