@@ -10,7 +10,7 @@ void answer_take(struct answer *answer, const DistributedFs__FileReply *reply)
 	answer->dir_count = 0;
 	if (reply == NULL)
 		return;
-	answer->index = reply->raft_index;
+	answer->index = answer_index_of(reply);
 	answer->err = (enum rfs_err)reply->err;
 	answer->previous_version = reply->previous_version;
 	answer->has_attr = reply->attr != NULL;

@@ -33,6 +33,13 @@ struct answer {
 	size_t dir_count;
 };
 
+/* Returns the log index that struct answer has for this reply. */
+static inline uint64_t answer_index_of(const DistributedFs__FileReply *reply)
+{
+	return reply->raft_index != 0 ? reply->raft_index
+				      : reply->snapshot_read_index;
+}
+
 /* Fills *answer from the node's reply. `reply` is NULL if there was no answer.
  */
 void answer_take(struct answer *answer, const DistributedFs__FileReply *reply);

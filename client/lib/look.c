@@ -204,8 +204,11 @@ bool look_ahead_end(struct raftfs *fs, struct call *call,
 	const bool has_page = session_end(fs, call) == RFS_ERR_OK &&
 			      fill_page(call->reply, page) == RFS_ERR_OK;
 
-	if (has_page)
+	if (has_page) {
+		/* In an earlier tree, an empty page need not be the last. */
+		page->end = call->reply->end;
 		call->reply = NULL;
+	}
 	call_fini(call);
 	return has_page;
 }

@@ -842,6 +842,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 		fs->shared->shares_syncs && call->request.data.len > 0;
 	exchange_allow_old(call, fs->shared->stale_ms, fs->shared->view);
 	identify(fs, call);
+	call->began_boot_ns = clock_boot_ns();
 	call->need = CALL_NEEDS_START;
 	call->err = passed;
 	if (passed == RFS_ERR_OK && !drive(fs, call, CALL_NEEDS_ANSWER))

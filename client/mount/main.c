@@ -199,8 +199,6 @@ static bool start_leases(struct mount *mount)
 	if (!leases_init(&mount->leases, &deps))
 		return false;
 	gate_init(&mount->leases);
-	if (mount->remote)
-		remotemount_share(mount);
 	return true;
 }
 
@@ -235,11 +233,10 @@ static int open_mount(struct mount *mount, const struct options *options)
 
 static void init_modules(struct mount *mount, const struct options *options)
 {
-	const bool has_cache = !mount->remote || options->lease > 0;
-
 	exclusive_init(&serving.exclusive, mount);
-	modules_init(mount, has_cache ? options->cache_bytes : 0,
-		     options->commit_ns);
+	modules_init(mount, options->cache_bytes, options->commit_ns);
+	if (mount->remote)
+		remotemount_share(mount, options->lease > 0);
 }
 
 static int new_session(struct mount *mount, struct options *options)

@@ -48,6 +48,8 @@ static void after_call(void *ctx, const struct call *call)
 	struct mount *mount = ctx;
 
 	note_contact(call);
+	if (mount->cache.table != NULL)
+		snapshots_hear(&mount->cache.snapshots, call);
 	if (mount->deleg.is_enabled)
 		deleg_time_commit(&mount->deleg, call);
 	if (call->mutation && mount->leases.is_enabled)

@@ -79,10 +79,11 @@ static bool allows(void *ctx, struct raftfs *fs, const struct raftfs_attr *attr,
 	       (uid == attr->uid || (attr->gid != 0 && !has_acl));
 }
 
-void remotemount_share(struct mount *mount)
+void remotemount_share(struct mount *mount, bool has_lease)
 {
+	mount->cache.keeps_only_snapshots = !has_lease;
 	mount->cache.judge = (struct cache_judge){
-		.proves = lend_proves,
+		.proves = has_lease ? lend_proves : NULL,
 		.proves_ctx = &mount->leases,
 		.allows = allows,
 		.allows_ctx = mount,

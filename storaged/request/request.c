@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "common/check.h"
+#include "common/treehash.h"
 #include "proto/outqueue.h"
 #include "proto/refusals.h"
 #include "common/os/clock.h"
@@ -64,6 +65,16 @@ static void name_cluster(const struct client *client,
 	reply->seen_stamp_ns = landmarks->latest.stamp_ns;
 }
 
+/* A client with another export sees another tree under the same inode numbers.
+ */
+void request_confirm(struct request *request, uint64_t made_index,
+		     uint64_t read_index)
+{
+	request->snapshot_id = (treehash_inode(request->root) + made_index) |
+			       UINT64_C(1) << 63;
+	request->snapshot_read_index = read_index;
+}
+
 static enum rfs_err send_reply(struct request *request,
 			       DistributedFs__FileReply *reply, int fd,
 			       void *block)
@@ -72,6 +83,8 @@ static enum rfs_err send_reply(struct request *request,
 
 	reply->id = request->message->id;
 	reply->release = RAFTFS_VERSION;
+	reply->snapshot_id = request->snapshot_id;
+	reply->snapshot_read_index = request->snapshot_read_index;
 	if (client->release == CLIENT_RELEASE_TOO_OLD)
 		reply->reason = REFUSALS_OLD_CLIENT;
 	else if (reply->err == RFS_ERR_NOT_OWNER &&

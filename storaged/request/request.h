@@ -205,7 +205,16 @@ struct request {
 	 * number that say which state it is (common/pastino.h). They are taken
 	 * from message->ino, and added to the inode numbers in the answer. */
 	uint64_t moment_bits;
+	/* For the reply's fields of the same names; see request_confirm(). */
+	uint64_t snapshot_id;
+	uint64_t snapshot_read_index;
 };
+
+/* Makes the reply tell a mount that it may cache the answer (V22). made_index
+ * is the log index of the snapshot that is read, or 0 for the directories that
+ * lead to snapshots. read_index is that of the state that answers. */
+void request_confirm(struct request *request, uint64_t made_index,
+		     uint64_t read_index);
 
 /* Each of the next functions answers a request, and frees it. All that the
  * reply points to is borrowed, and so is `reason`, which may be NULL. */

@@ -182,6 +182,14 @@ static enum rfs_err give_attr(struct answer *a, uint64_t ino)
 	return RFS_ERR_OK;
 }
 
+/* Mounts may cache the directories that lead to the snapshots (V22). */
+static enum rfs_err give_virtual(struct answer *a, uint64_t ino)
+{
+	if (ino == PASTINO_TOP || ino == PASTINO_SNAPSHOTS)
+		request_confirm(a->request, 0, a->meta.applied_index);
+	return give_attr(a, ino);
+}
+
 static enum rfs_err give_target(struct answer *a)
 {
 	struct inode link;
@@ -461,7 +469,7 @@ static enum rfs_err look_up(struct answer *a)
 	if (dir == PASTINO_TOP) {
 		for (size_t i = 0; i < TOP_NAMES; i++)
 			if (asks_for(a->asked, top_names[i].name))
-				return give_attr(a, top_names[i].ino);
+				return give_virtual(a, top_names[i].ino);
 		return RFS_ERR_NOENT;
 	}
 	enum rfs_err err = find_moment(a, dir == PASTINO_AT);
@@ -472,6 +480,9 @@ static enum rfs_err look_up(struct answer *a)
 	    !asks_for(a->asked, path_of(a, a->moments, path)))
 		return give_attr(a,
 				 pastino_make(a->moments[0].tag, PASTINO_LINK));
+	if (dir == PASTINO_SNAPSHOTS && moment_is_snapshot(a->moments))
+		request_confirm(a->request, a->moments[0].index,
+				a->meta.applied_index);
 	return give_attr(a, a->snapshots[0].root);
 }
 
@@ -527,7 +538,7 @@ static enum rfs_err fill(struct answer *a)
 	case DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT:
 		return give_found(a);
 	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:
-		return give_attr(a, a->asked->ino);
+		return give_virtual(a, a->asked->ino);
 	case DISTRIBUTED_FS__FILE_OP__OP_LOOKUP:
 		return is_dir ? look_up(a) : RFS_ERR_NOTDIR;
 	case DISTRIBUTED_FS__FILE_OP__OP_READDIR:

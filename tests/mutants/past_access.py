@@ -16,7 +16,7 @@ BY_TEST = {
     'past-special': (ACCESS, 'if (is_special(&then))', 'if (is_special(&then) && ino == 0)'),
     'past-replaced-name': (ACCESS, 'now.ino == ino)', 'true)'),
     'past-closed-then': (ACCESS, 'then.uid != who->uid &&', 'false &&'),
-    'past-undo-point': (PAST, 'moment->name[0] && !moment->end_ns', 'moment->name[0]'),
+    'past-undo-point': ('storaged/core/snapshot/moment.h', 'moment->name[0] && !moment->end_ns', 'moment->name[0]'),
     'past-kind-changed': (PAST, 'history_was_default(meta, moment->ts_ns)', 'history_is_default(meta)'),
     'past-forgotten': (PAST, 'moment->ts_ns < meta->history.since_ns', 'false'),
     'past-copy': ('storaged/core/tree/content.c', 'past_access_allow(past, &a->command->user,',
@@ -26,6 +26,7 @@ BY_TEST = {
 BY_SIMULATOR = {
     'past-any-reader': (ACCESS, 'return who->uid != 0 && past->is_private;', 'return who->uid == 1 && past->is_private;'),
     'past-all-private': (PAST, 'return !is_snapshot && history_was', 'return is_snapshot || history_was'),
+    'past-window-cached': ('storaged/server/read.c', '&& moment_is_snapshot(&past.moment))', ')'),
     'past-has-path': ('storaged/server/snapshot_dirs.c', '? RFS_ERR_PERM', '? RFS_ERR_OK'),
     'past-before-admission': (ACCESS, 'past->moment.index < admitted_index', 'admitted_index == UINT64_MAX'),
     'past-early-versions': ('storaged/server/past_versions.c', 'remote_admitted_index(request, a->kv)', '0'),

@@ -99,6 +99,10 @@ struct call {
 	uint64_t checked_in;
 	unsigned int names_checked;
 
+	/* A time of clock_boot_ns() before the request was sent; 0 if unknown.
+	 */
+	int64_t began_boot_ns;
+
 	/* Private to session_lease.c. */
 	int64_t asked_boot_ns;
 

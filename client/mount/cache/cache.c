@@ -46,13 +46,14 @@ void cache_init(struct cache *cache, struct raftfs *fs, size_t bytes_max)
 	cache->bytes_max = bytes_max;
 	cache->table = bytes_max > 0 ? cachetable_new(bytes_max) : NULL;
 	nodepages_init(&cache->pages, fs);
+	snapshots_init(&cache->snapshots, fs, &cache->pages);
 	if (bytes_max > 0 && cache->table == NULL)
 		log_warn("out of memory: the mount keeps no answers");
 }
 
 void cache_start(struct cache *cache)
 {
-	if (cache->table != NULL && cache->judge.proves == NULL)
+	if (cache_keeps(cache, RAFTFS_ROOT_INO) && cache->judge.proves == NULL)
 		nodepages_start(&cache->pages);
 }
 
@@ -103,6 +104,11 @@ static bool still_right(struct cache *cache, const struct cache_rest *rests,
 	struct nodepages_stripe *stripe;
 	bool right = true;
 
+	for (; count > 0 && pastino_is(rests[count - 1].ino); count--)
+		if (!snapshots_prove(&cache->snapshots, &rests[count - 1]))
+			return false;
+	if (count == 0)
+		return true;
 	if (cache->judge.proves != NULL) {
 		right = cache->judge.proves(cache->judge.proves_ctx, rests,
 					    count);
@@ -118,9 +124,9 @@ static bool still_right(struct cache *cache, const struct cache_rest *rests,
 	return right;
 }
 
-static bool keeps(const struct cache *cache, uint64_t index)
+static bool keeps(const struct cache *cache, uint64_t ino, uint64_t index)
 {
-	return cache->table != NULL && index > 0;
+	return cache_keeps(cache, ino) && index > 0;
 }
 
 static struct known_attr known_of(const DistributedFs__FileAttr *from)
@@ -145,7 +151,8 @@ void cache_keep_names(struct cache *cache, uint64_t dir, uint64_t index,
 {
 	const struct cachetable_key key = key_of_inode(KIND_FILTER, dir);
 	const size_t bytes = count * FILTER_BYTES_PER_NAME + 1;
-	uint8_t *filter = keeps(cache, index) && count <= FILTER_NAMES_MAX
+	uint8_t *filter = keeps(cache, dir, index) && !pastino_is_fixed(dir) &&
+					  count <= FILTER_NAMES_MAX
 				  ? calloc(1, bytes)
 				  : NULL;
 
@@ -168,7 +175,7 @@ static void keep_attr(struct cache *cache, uint64_t index,
 	const struct cachetable_key key = key_of_inode(KIND_ATTR, from->ino);
 	const struct known_attr known = known_of(from);
 
-	if (keeps(cache, index) && from->nlink > 0)
+	if (keeps(cache, from->ino, index) && from->nlink > 0)
 		cachetable_put(cache->table, &key, index, &known,
 			       sizeof(known));
 	if (S_ISDIR(from->mode) && from->size == 0)
@@ -178,7 +185,7 @@ static void keep_attr(struct cache *cache, uint64_t index,
 static void keep_name(struct cache *cache, uint64_t index, uint64_t dir,
 		      const char *name, uint64_t ino)
 {
-	if (!keeps(cache, index))
+	if (!keeps(cache, dir, index))
 		return;
 	const struct cachetable_key key = key_of_name(KIND_NAME, dir, name);
 
@@ -288,7 +295,7 @@ bool cache_may_be_locked(struct cache *cache, uint64_t dir)
 	struct known_attr known;
 	struct cache_rest rest;
 
-	return cache->table == NULL ||
+	return !cache_keeps(cache, dir) ||
 	       (find_attr(cache, dir, &known, &rest) &&
 		(known.traits & DISTRIBUTED_FS__TRAIT__TRAIT_LOCKED));
 }
@@ -358,6 +365,13 @@ enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
 		keep_name(cache, answer.index, parent, name, 0);
 	}
 	return err;
+}
+
+void cache_keep_lookup(struct cache *cache, const struct answer *answer,
+		       uint64_t parent, const char *name)
+{
+	keep_attr(cache, answer->index, &answer->attr);
+	keep_name(cache, answer->index, parent, name, answer->attr.ino);
 }
 
 static enum rfs_err look_at(struct cache *cache, struct raftfs *fs,
@@ -438,7 +452,7 @@ static void keep_value(struct cache *cache, const struct cachetable_key *key,
 		       uint64_t index, const void *value, size_t bytes)
 {
 
-	if (keeps(cache, index))
+	if (keeps(cache, key->ino, index))
 		cachetable_put(cache->table, key, index, value, bytes);
 }
 
@@ -491,8 +505,8 @@ static enum rfs_err get_value(struct cache *cache, struct raftfs *fs,
 			found = value_of(&call, bytes);
 		}
 		if (found != NULL)
-			keep_value(cache, &key, call.reply->raft_index, found,
-				   *bytes);
+			keep_value(cache, &key, answer_index_of(call.reply),
+				   found, *bytes);
 		call_fini(&call);
 		if (found == NULL)
 			return err != RFS_ERR_OK ? err : RFS_ERR_NOMEM;
@@ -658,7 +672,7 @@ void cache_keep_answer(struct cache *cache, struct raftfs *fs,
 	char *value = value_of(call, &bytes);
 
 	if (value != NULL && question->op != OP(READ))
-		keep_value(cache, &key, reply->raft_index, value, bytes);
+		keep_value(cache, &key, answer_index_of(reply), value, bytes);
 	else if (value != NULL && reply->attr != NULL &&
 		 reply->attr->size == reply->data.len)
 		keep_value(cache, &key, reply->attr->version, value, bytes);
@@ -720,9 +734,9 @@ void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page)
 {
 	const DistributedFs__FileReply *reply = page->reply;
-	const uint64_t index = reply->raft_index;
+	const uint64_t index = answer_index_of(reply);
 
-	for (size_t i = 0; i < page->count && keeps(cache, index); i++) {
+	for (size_t i = 0; i < page->count && keeps(cache, dir, index); i++) {
 		const struct raftfs_entry *entry = &page->entries[i];
 
 		if (entry->attr.version == 0)

@@ -1,7 +1,7 @@
 /* The mount's cache of the cluster's replies. It repeats a reply only while
  * that is certainly still right (rules M1 and M2, shm/coherence.h). A remote
  * mount, which does not run on a node, proves that by its lease on the inode
- * (K14).
+ * (K14). Snapshots need neither proof (snapshots.h).
  *
  * The cache keeps attributes, names, absent names, listings, link targets,
  * extended attributes, and small files that were fetched ahead. Every call
@@ -22,6 +22,8 @@
 #include "client/lib/look.h"
 #include "client/mount/cache/cachetable.h"
 #include "client/mount/cache/nodepages.h"
+#include "client/mount/cache/snapshots.h"
+#include "common/pastino.h"
 
 #define CACHE_BYTES_DEFAULT (64u * 1024 * 1024)
 /* The largest file whose content is kept. */
@@ -61,6 +63,10 @@ struct cache {
 	struct cachetable *table; /* NULL if nothing is cached */
 	size_t bytes_max;
 	struct nodepages pages;
+	struct snapshots snapshots;
+	/* True on a remote mount without a lease, which could not prove any
+	 * answer about the present tree. */
+	bool keeps_only_snapshots;
 	_Atomic uint64_t changes; /* counts changes through this mount */
 };
 
@@ -89,6 +95,13 @@ static inline bool cache_is_behind(const struct cache *cache, uint64_t ino)
 	       cache->is_behind(cache->behind_ctx, ino);
 }
 
+/* Returns true if the cache may keep answers about this inode. */
+static inline bool cache_keeps(const struct cache *cache, uint64_t ino)
+{
+	return cache->table != NULL &&
+	       (pastino_is(ino) || !cache->keeps_only_snapshots);
+}
+
 /* These work like raftfs_lookup() and raftfs_getattr(), but answer from the
  * cache if they can. */
 RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
@@ -96,6 +109,9 @@ RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
 				       struct raftfs_attr *attr);
 RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, struct raftfs *fs,
 					uint64_t ino, struct raftfs_attr *attr);
+/* Caches the node's answer to a successful lookup that bypassed the cache. */
+void cache_keep_lookup(struct cache *cache, const struct answer *answer,
+		       uint64_t parent, const char *name);
 /* Like cache_lookup(), but never asks the node. Returns false if the name does
  * not exist, or is not cached. */
 RFS_MUST_USE bool cache_known(struct cache *cache, struct raftfs *fs,

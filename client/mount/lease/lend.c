@@ -113,8 +113,36 @@ static int64_t lend_attributes(const struct lend *lend,
 	return timeout_ns;
 }
 
+/* A snapshot needs no lease, and nothing is ever taken back (V22). entry->dir
+ * is 0 if the reply has no name. */
+static struct lend_timeouts lend_past(struct lend *lend,
+				      const struct lend_entry *entry)
+{
+	struct leases *leases = lend->leases;
+	struct snapshots *snapshots = &leases->deps.cache->snapshots;
+	int64_t attr_ns = 0, name_ns = 0;
+
+	leases_lock(leases);
+	const bool is_paused = leases->pauses > 0;
+
+	pthread_mutex_unlock(&leases->lock);
+	const struct lent_now now = leases_now();
+
+	if (!is_paused && entry->attr != NULL && pastino_is(entry->attr->ino))
+		attr_ns = snapshots_attr_ns(snapshots, entry->attr->ino,
+					    now.lease_ns);
+	if (!is_paused && entry->dir != 0 && !entry->is_private)
+		name_ns =
+			snapshots_name_ns(snapshots, entry->dir, now.lease_ns);
+	return (struct lend_timeouts){.attr_s = lend_s(lend, attr_ns, now),
+				      .name_s = lend_s(lend, name_ns, now)};
+}
+
 double lend_attr(struct lend *lend, const struct raftfs_attr *attr)
 {
+	if (pastino_is(attr->ino))
+		return lend_past(lend, &(struct lend_entry){.attr = attr})
+			.attr_s;
 	struct leases *leases = lend->leases;
 	const bool lendable = is_lendable(leases, attr);
 
@@ -215,6 +243,8 @@ static int64_t lend_name(const struct lend *lend,
 struct lend_timeouts lend_entry(struct lend *lend,
 				const struct lend_entry *entry)
 {
+	if (pastino_is(entry->dir))
+		return lend_past(lend, entry);
 	struct leases *leases = lend->leases;
 	const struct raftfs_attr *attr = entry->attr;
 	const bool lendable = attr != NULL && is_lendable(leases, attr);

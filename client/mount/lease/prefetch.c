@@ -73,15 +73,28 @@ static void ask(struct round *round, uint64_t ino)
 	round->bytes += prospect.bytes + REPLY_BYTES;
 }
 
+/* A snapshot has no lease, so all numbers next to the inode's are tried. */
+static size_t find_beside(struct round *round, uint64_t ino, bool is_forward)
+{
+	size_t count = 0;
+
+	if (pastino_is(ino)) {
+		for (; count < LOOKS_MAX; count++)
+			round->inos[count] = is_forward ? ++ino : --ino;
+		return count;
+	}
+	leases_lock(round->leases);
+	count = lessee_leased_beside(round->leases->lessee, ino, is_forward,
+				     round->inos, LOOKS_MAX);
+	leases_unlock(round->leases);
+	return count;
+}
+
 static void ask_beside(struct round *round, uint64_t ino, bool is_forward)
 {
-	if (!has_room(round))
-		return;
-	leases_lock(round->leases);
-	const size_t count = lessee_leased_beside(
-		round->leases->lessee, ino, is_forward, round->inos, LOOKS_MAX);
+	const size_t count =
+		has_room(round) ? find_beside(round, ino, is_forward) : 0;
 
-	leases_unlock(round->leases);
 	for (size_t i = 0; i < count && has_room(round); i++)
 		ask(round, round->inos[i]);
 }

@@ -47,7 +47,7 @@ enum rfs_err dentries_find(struct mount *mount, struct raftfs *fs,
 	enum rfs_err err;
 
 	if (earlier_limits_names(mount, parent))
-		return earlier_look_up(fs, parent, name, attr);
+		return earlier_look_up(&mount->cache, fs, parent, name, attr);
 	if (!deleg_lookup(&mount->deleg, fs, parent, name, attr, &err))
 		err = cache_lookup(&mount->cache, fs, parent, name, attr);
 	else if (err == RFS_ERR_NOENT)

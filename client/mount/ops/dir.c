@@ -407,7 +407,7 @@ static void keep_whole_page(struct mount *mount, uint64_t ino,
 			    const struct raftfs_page *page)
 {
 	const DistributedFs__FileReply *reply = page->reply;
-	struct dir dir = {.index = reply->raft_index};
+	struct dir dir = {.index = answer_index_of(reply)};
 
 	if (keep_page(&dir, page) == RFS_ERR_OK)
 		keep_listing(mount, ino, &dir);
@@ -508,10 +508,10 @@ static bool take_held(struct mount *mount, struct raftfs *fs, uint64_t ino,
 /* Attributes beforehand, as far as the cache has room for them. The kernel
  * sends READDIRPLUS while a program looks at the entries, which moves that
  * window. */
-static bool is_worth_attributes(const struct mount *mount,
+static bool is_worth_attributes(const struct mount *mount, uint64_t ino,
 				const struct dir *dir)
 {
-	return mount->cache.table != NULL &&
+	return cache_keeps(&mount->cache, ino) &&
 	       dir->count - dir->plus_count <
 		       mount->cache.bytes_max / KNOWN_BYTES / 2;
 }
@@ -533,7 +533,7 @@ static void keep_attrs(struct dir *dir, const struct raftfs_page *page,
 static enum rfs_err read_page(struct mount *mount, struct raftfs *fs,
 			      uint64_t ino, struct dir *dir, bool plus)
 {
-	const bool with_attr = plus || is_worth_attributes(mount, dir);
+	const bool with_attr = plus || is_worth_attributes(mount, ino, dir);
 	const struct dir_attrs asked = {.first = dir->count,
 					.asked_raw_ns = clock_raw_ns(),
 					.changes = mount->cache.changes};
@@ -801,8 +801,8 @@ static bool needs_lease(const struct fill *fill, const struct dir *dir,
 			size_t at)
 {
 	return lends(fill) && at >= dir->ahead_count && !dir->is_hashed &&
-	       !fill->is_repeated && !pastino_is(fill->ino) &&
-	       fill->mount->cache.table != NULL;
+	       !fill->is_repeated && dir_ahead_helps(fill->mount, fill->ino) &&
+	       cache_keeps(&fill->mount->cache, fill->ino);
 }
 
 /* The reply has lent nothing yet, so its look can begin anew, after the grant.

@@ -36,7 +36,8 @@ static size_t note_entries(struct leases *leases,
 		if (S_ISDIR(entry->mode))
 			frontier_add(&leases->frontier, entry->ino);
 		wanted += wants &&
-			  leases_want(leases, entry->ino, part->is_missed);
+			  (pastino_is(entry->ino) ||
+			   leases_want(leases, entry->ino, part->is_missed));
 	}
 	/* The lessee is not woken: more inodes may join its request. */
 	pthread_mutex_unlock(&leases->lock);
@@ -118,6 +119,14 @@ static size_t read_round(struct mount *mount, struct raftfs *fs,
 	return wanted;
 }
 
+bool dir_ahead_helps(struct mount *mount, uint64_t dir)
+{
+	return !pastino_is(dir) ||
+	       (mount->remote && !pastino_is_fixed(dir) &&
+		snapshots_attr_ns(&mount->cache.snapshots, dir,
+				  clock_boot_ns()) > 0);
+}
+
 void dir_ahead(struct mount *mount, struct raftfs *fs,
 	       const struct dir_ahead_part *part)
 {
@@ -145,6 +154,8 @@ void dir_ahead(struct mount *mount, struct raftfs *fs,
 		more = read_round(mount, fs, part, &dirs_left);
 		wanted += more;
 	}
+	if (pastino_is(part->dir))
+		return;
 	const int64_t saved_ns =
 		(int64_t)wanted *
 		(SAVED_NS +
@@ -211,7 +222,7 @@ void dir_ahead_lookup(struct mount *mount, struct raftfs *fs, uint64_t dir,
 	uint64_t cookie;
 
 	if (!mount->remote || !mount->leases.is_enabled ||
-	    mount->cache.table == NULL || pastino_is(dir) ||
+	    !cache_keeps(&mount->cache, dir) || !dir_ahead_helps(mount, dir) ||
 	    deleg_has(&mount->deleg, dir) ||
 	    !is_missing(mount, fs, dir, name) ||
 	    !count_miss(mount, dir, name, &cookie))
@@ -222,7 +233,9 @@ void dir_ahead_lookup(struct mount *mount, struct raftfs *fs, uint64_t dir,
 		return;
 	}
 	note_listed(mount, dir,
-		    page.end ? 0 : page.entries[page.count - 1].cookie);
+		    page.end || page.count == 0
+			    ? 0
+			    : page.entries[page.count - 1].cookie);
 	dir_ahead(mount, fs,
 		  &(struct dir_ahead_part){.dir = dir,
 					   .entries = page.entries,

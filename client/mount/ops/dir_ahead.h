@@ -29,6 +29,10 @@ struct dir_ahead_part {
 	dir_ahead_keep *keep;
 };
 
+/* Returns true if dir_ahead() is of use in this directory. A snapshot needs no
+ * lease, but a remote mount still gains by reading its directories ahead. */
+bool dir_ahead_helps(struct mount *mount, uint64_t dir);
+
 /* Requests the lease of the entries' inodes, and waits a short time for it. */
 void dir_ahead(struct mount *mount, struct raftfs *fs,
 	       const struct dir_ahead_part *part);

@@ -42,11 +42,19 @@ static void explain_absence(void)
 		   "cat --at or raftfs undelete, or mount with -o window");
 }
 
-enum rfs_err earlier_look_up(struct raftfs *fs, uint64_t dir, const char *name,
+/* Only the names of snapshots are cached, and these always have a path. */
+enum rfs_err earlier_look_up(struct cache *cache, struct raftfs *fs,
+			     uint64_t dir, const char *name,
 			     struct raftfs_attr *attr)
 {
-	const enum rfs_err err = look_up_public(fs, dir, name, attr);
+	if (cache_known(cache, fs, dir, name, attr))
+		return RFS_ERR_OK;
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	const enum rfs_err err = look_up_public(&noting, dir, name, attr);
 
+	if (err == RFS_ERR_OK)
+		cache_keep_lookup(cache, &answer, dir, name);
 	if (err != RFS_ERR_PERM)
 		return err;
 	explain_absence();

@@ -27,7 +27,8 @@
 /* Returns true if the names in this directory lead to earlier trees of which
  * some have no path. Look such names up with earlier_look_up(). */
 bool earlier_limits_names(const struct mount *mount, uint64_t dir);
-RFS_MUST_USE enum rfs_err earlier_look_up(struct raftfs *fs, uint64_t dir,
+RFS_MUST_USE enum rfs_err earlier_look_up(struct cache *cache,
+					  struct raftfs *fs, uint64_t dir,
 					  const char *name,
 					  struct raftfs_attr *attr);
 

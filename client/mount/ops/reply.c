@@ -85,8 +85,7 @@ static void fill(struct mount *mount, struct raftfs *fs,
 			old_opens_generation(node_id) +
 			(pastino_is(node_id) ? (uint32_t)attr->version : 0),
 		.attr_timeout = attr_timeout_s,
-		/* The node may hide a name of the past from the next user. */
-		.entry_timeout = pastino_is(node_id) ? 0 : entry_timeout_s,
+		.entry_timeout = entry_timeout_s,
 	};
 	if (tell(mount, fs, attr, PAGE_CACHE_BY_NAME, &entry->attr,
 		 &entry->attr_timeout) == PAGE_CACHE_GROWN)
@@ -99,7 +98,9 @@ bool reply_prepare_entry(struct mount *mount, struct raftfs *fs,
 {
 	if (!count(mount, parent, attr))
 		return false;
-	fill(mount, fs, attr, timeout_s, timeout_s, entry);
+	/* The node may hide a name of the past from the next user. */
+	fill(mount, fs, attr, timeout_s, pastino_is(attr->ino) ? 0 : timeout_s,
+	     entry);
 	return true;
 }
 

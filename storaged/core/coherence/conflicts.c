@@ -404,11 +404,14 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 		 * open files or locks. The reads that this module checks show
 		 * none of those. */
 		return;
-	case COMMAND_DATE_MOMENTS:
-	case COMMAND_KEEP_QUOTAS:
 	case COMMAND_SNAPSHOT:
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:
+		/* For the mounts that cache snapshots (V22). */
+		touch(limbo, PASTINO_SNAPSHOTS, TOUCH_NAMES);
+		return;
+	case COMMAND_DATE_MOMENTS:
+	case COMMAND_KEEP_QUOTAS:
 	case COMMAND_DEFAULT_WINDOW:
 	case COMMAND_FORGET:
 	case COMMAND_THIN_WINDOW:

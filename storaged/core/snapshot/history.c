@@ -335,6 +335,7 @@ enum rfs_err history_snapshot(struct apply *a)
 	memcpy(moment.name, command->name.data, command->name.bytes);
 	begin_moment(a, &moment);
 	a->meta.history.snapshot_count++;
+	apply_changed(a, PASTINO_SNAPSHOTS);
 	if (lapsed_next_unsent(a->kv, a->ts_ns, &unsent))
 		a->result->holder = lapsed_sender(&unsent);
 	return RFS_ERR_OK;
@@ -430,6 +431,7 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 	if (err)
 		return err;
 	drop_name(a, &moment);
+	apply_changed(a, PASTINO_SNAPSHOTS);
 	return RFS_ERR_OK;
 }
 
@@ -459,6 +461,7 @@ enum rfs_err history_set_window(struct apply *a)
 	if (a->command->user.uid != 0)
 		return RFS_ERR_PERM;
 	if (window_ns == 0) {
+		apply_changed(a, PASTINO_SNAPSHOTS); /* it may vanish */
 		set_kind(a, false);
 		history->window_ns = history->step_ns = history->due_ns = 0;
 		return RFS_ERR_OK;

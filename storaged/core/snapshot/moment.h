@@ -51,6 +51,12 @@ struct moment {
 	char name[INODE_NAME_MAX + 1];
 };
 
+/* An undo point has a name too, but is no snapshot. */
+static inline bool moment_is_snapshot(const struct moment *moment)
+{
+	return moment->name[0] && !moment->end_ns;
+}
+
 /* Loads the latest moment at or before the log time ts_ns. Moves the cursor of
  * kv. */
 RFS_MUST_USE enum rfs_err moment_up_to(struct kv *kv, int64_t ts_ns,

@@ -148,7 +148,7 @@ static void lift_limits(struct past *past)
 
 bool past_is_private(const struct meta *meta, const struct moment *moment)
 {
-	const bool is_snapshot = moment->name[0] && !moment->end_ns;
+	const bool is_snapshot = moment_is_snapshot(moment);
 
 	return !is_snapshot && history_was_default(meta, moment->ts_ns);
 }

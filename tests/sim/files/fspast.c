@@ -426,6 +426,11 @@ static void on_found(void *ctx, struct call *call)
 	}
 	if (rule != NULL)
 		violate(run, rule, "finds the tree with");
+	if (call->request.op == OP(LOOKUP) &&
+	    (call->reply->snapshot_id != 0) != run->marks[q->mark].is_snapshot)
+		violate(run, "past-cached",
+			call->reply->snapshot_id != 0 ? "may cache"
+						      : "may not cache");
 	q->ino = call->reply->attr->ino;
 	const bool has_file = q->step == sizeof(path) / sizeof(*path);
 	struct call *next = new_call(run, has_file ? OP(READ) : OP(LOOKUP));

@@ -9,6 +9,7 @@
  *  past-rights     V20: a file is read only with the permissions of then, and
  *                  in the default window only by its owner of then and now
  *  past-no-path    V20: a mount that has not asked finds no private moment
+ *  past-cached     V22: replies let mounts cache snapshots, and no other moment
  *  past-admission  X10, X11: the client sees nothing from before its admission
  *  past-forgotten  nobody sees what root has made the cluster forget
  *  past-watch      W2: a watch shows no name that the present permissions hide
