@@ -2,7 +2,6 @@
  * listed for PAUSE_NS. */
 #include "client/mount/core/frontier.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "common/units.h"
@@ -17,19 +16,24 @@ static void remove_dirs(struct frontier *frontier, size_t first, size_t count)
 }
 
 enum frontier_guess frontier_enter(struct frontier *frontier, uint64_t dir,
-				   uint64_t changes, int64_t now_ns)
+				   uint64_t changes, bool is_missed,
+				   int64_t now_ns)
 {
 	const bool has_changed = changes != frontier->changes;
 
-	if (now_ns - frontier->listed_ns > PAUSE_NS)
+	if (now_ns - frontier->listed_ns > PAUSE_NS) {
 		frontier->count = 0;
+		frontier->has_missed = false;
+	}
+	frontier->has_missed |= is_missed;
 	frontier->listed_ns = now_ns;
 	frontier->changes = changes;
 	for (size_t i = frontier->count; i-- > 0;) {
 		if (frontier->dirs[i] != dir)
 			continue;
 		remove_dirs(frontier, i, 1);
-		return has_changed ? FRONTIER_CHANGES : FRONTIER_WALKS;
+		return has_changed && !frontier->has_missed ? FRONTIER_CHANGES
+							    : FRONTIER_WALKS;
 	}
 	return FRONTIER_LISTS;
 }

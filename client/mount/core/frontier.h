@@ -3,6 +3,7 @@
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_FRONTIER_H
 #define RAFTFS_CLIENT_MOUNT_CORE_FRONTIER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,6 +15,9 @@
 struct frontier {
 	int64_t listed_ns;
 	uint64_t changes;
+	/* A program has missed the cache for the entries of a directory. So it
+	 * reads this tree, even if it changes another, as cp does. */
+	bool has_missed;
 	size_t count;
 	uint64_t dirs[FRONTIER_DIRS_MAX];
 };
@@ -25,9 +29,11 @@ enum frontier_guess {
 };
 
 /* Call when a program lists `dir`. Returns a guess of what the program is
- * doing. `changes` is the number of changes made through this mount so far. */
+ * doing. `changes` is the number of changes made through this mount so far.
+ * is_missed: the mount lists `dir` itself, because lookups miss the cache. */
 enum frontier_guess frontier_enter(struct frontier *frontier, uint64_t dir,
-				   uint64_t changes, int64_t now_ns);
+				   uint64_t changes, bool is_missed,
+				   int64_t now_ns);
 
 void frontier_add(struct frontier *frontier, uint64_t dir);
 

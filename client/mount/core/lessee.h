@@ -218,7 +218,7 @@ struct lessee_look {
 	/* The reply is to a GETATTR, so the kernel certainly takes the
 	 * values. */
 	bool is_getattr;
-	/* Programs are paying a round trip for each inode of this directory. */
+	/* Programs have been paying round trips for listed inodes. */
 	bool is_missed;
 	int32_t caller; /* the requesting thread; 0 if unknown */
 	int64_t now_ns;

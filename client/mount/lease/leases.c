@@ -283,10 +283,12 @@ void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino)
 
 /* --- listed inodes --- */
 
-bool leases_want(struct leases *leases, uint64_t ino, bool is_missed)
+bool leases_want(struct leases *leases, uint64_t ino)
 {
-	const struct lessee_look look = {
-		.ino = ino, .is_missed = is_missed, .now_ns = clock_boot_ns()};
+	const struct lessee_look look = {.ino = ino,
+					 .is_missed =
+						 leases->frontier.has_missed,
+					 .now_ns = clock_boot_ns()};
 	struct inodes_entry *entry = inodes_lock(leases->deps.inodes, ino);
 	struct lessee_seen seen = {.is_known = false};
 

@@ -133,9 +133,8 @@ void leases_regain(struct leases *leases, uint64_t ino);
 
 /* The next three functions need leases->lock. This one marks an inode from a
  * directory listing, so that its lease will be requested. Returns false if the
- * inode is leased already, or not worth requesting. is_missed is as in struct
- * lessee_look. */
-bool leases_want(struct leases *leases, uint64_t ino, bool is_missed);
+ * inode is leased already, or not worth requesting. */
+bool leases_want(struct leases *leases, uint64_t ino);
 /* Marks this directory and its ancestors, so that their leases will be
  * requested (lessee_want_passed()). */
 void leases_want_path(struct leases *leases, uint64_t dir);

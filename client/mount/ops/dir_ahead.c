@@ -25,19 +25,19 @@
 
 /* Returns how many of the entries are wanted. */
 static size_t note_entries(struct leases *leases,
-			   const struct dir_ahead_part *part, bool wants)
+			   const struct raftfs_entry *entries, size_t count,
+			   bool wants)
 {
 	size_t wanted = 0;
 
 	leases_lock(leases);
-	for (size_t i = 0; i < part->count; i++) {
-		const struct raftfs_entry *entry = &part->entries[i];
+	for (size_t i = 0; i < count; i++) {
+		const struct raftfs_entry *entry = &entries[i];
 
 		if (S_ISDIR(entry->mode))
 			frontier_add(&leases->frontier, entry->ino);
-		wanted += wants &&
-			  (pastino_is(entry->ino) ||
-			   leases_want(leases, entry->ino, part->is_missed));
+		wanted += wants && (pastino_is(entry->ino) ||
+				    leases_want(leases, entry->ino));
 	}
 	/* The lessee is not woken: more inodes may join its request. */
 	pthread_mutex_unlock(&leases->lock);
@@ -108,12 +108,8 @@ static size_t read_round(struct mount *mount, struct raftfs *fs,
 
 		if (!take_page(mount, &brief, &calls[i], part->keep, &page))
 			continue;
-		wanted += note_entries(
-			&mount->leases,
-			&(struct dir_ahead_part){.entries = page.entries,
-						 .count = page.count,
-						 .is_missed = part->is_missed},
-			true);
+		wanted += note_entries(&mount->leases, page.entries, page.count,
+				       true);
 		raftfs_page_free(&page);
 	}
 	return wanted;
@@ -133,13 +129,13 @@ void dir_ahead(struct mount *mount, struct raftfs *fs,
 	struct leases *leases = &mount->leases;
 
 	leases_lock(leases);
-	const enum frontier_guess guess =
-		frontier_enter(&leases->frontier, part->dir,
-			       mount->cache.changes, clock_raw_ns());
+	const enum frontier_guess guess = frontier_enter(
+		&leases->frontier, part->dir, mount->cache.changes,
+		part->is_missed, clock_raw_ns());
 
 	pthread_mutex_unlock(&leases->lock);
-	size_t wanted = note_entries(
-		leases, part, guess != FRONTIER_CHANGES || part->is_missed);
+	size_t wanted = note_entries(leases, part->entries, part->count,
+				     guess != FRONTIER_CHANGES);
 	const bool is_long =
 		guess == FRONTIER_WALKS ||
 		(guess == FRONTIER_LISTS && part->count >= LONG_NAMES);
