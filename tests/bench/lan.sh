@@ -11,6 +11,12 @@
 #	sizes		any	4		folders with files of about one size
 #	sizes_cpu	any	0		the same
 #	sizes_link	100	4		the same, only written, and without peers
+#	shared		1000	4		two hosts in one database or directory, SQLite's WAL,
+#						appends, old trees, and requests for a snapshot
+#	distant		1000	4		git status, grep -r and ls -l on a client with a round
+#						trip of 20 ms; without the peer "default"
+#
+# lan_sharing.py has the works of the last two rows.
 #
 # The next rows run only on request, and have no other systems; lan_roles.py has their works.
 # Host 3 is a witness with 20 ms for a sync, except in pgbench and chunk_dir.
@@ -25,13 +31,14 @@
 #	chunk_dir	200	20, only there	small syncs beside a stream; the peer "one_disk"
 #						has no chunk_dir
 #
-# Names are lan.ROW.PLACE.WORK.SYSTEM; above 1, a ratio means that raftfs is faster. The
-# peer "default" is raftfs without options, in the rows with -o fast.
+# Names are lan.ROW.PLACE.WORK.SYSTEM; above 1, a ratio means that raftfs is faster, except
+# for counts of round trips. The peer "default" is raftfs without options, in the rows with -o fast.
 #
 #	ROWS="wire fast" ROUNDS=3 PEERS="default moosefs cephfs"
 #	MBIT=40 SYNC_MS=10	in place of the row's; choose links that the processors can fill
 #	PLACES="node client"	where the programs walk their trees and copy their folders
 #	SIZES="400 3000"	KiB of the folders' files; each is drawn within 30 %
+#	NAMES="80000 100000"	the sizes of the directories that the row distant lists; 5000 by default
 #	FROM=DIRECTORY		the programs of another build
 #	AGAINST=DIRECTORY	another build as the only peer, "other"; each turn has a new cluster
 #	WINDOW=1		raftfs has the default window, and the only peer, "no_window", has none;
@@ -46,7 +53,7 @@ cd "$(dirname "$0")/../.."
 B=$(realpath "${B:-build}")
 D=$B/bench-lan
 FROM=${FROM:-$B}
-ROWS=${ROWS:-wire five fast cpu sizes sizes_cpu sizes_link}
+ROWS=${ROWS:-wire five fast cpu sizes sizes_cpu sizes_link shared distant}
 PEERS=${PEERS-default moosefs cephfs}
 AGAINST=${AGAINST:-}
 WINDOW=${WINDOW:-}
@@ -59,6 +66,8 @@ declare -A table=( # nodes, Mbit/s, ms for a sync, mount options, Mbit/s of a wi
 	[sizes]="3 0 4 fast"
 	[sizes_cpu]="3 0 0 fast"
 	[sizes_link]="3 100 4 fast"
+	[shared]="3 1000 4 fast"
+	[distant]="3 1000 4 fast"
 	[witness]="3 1000 4 fast 10"
 	[witness_wire]="3 100 0 fast 10"
 	[witness_size]="3 0 0 defaults 10"
@@ -74,6 +83,9 @@ WITNESS_SYNC_MS=20
 # Host 1 leads. The hosts from 6 on are only clients.
 HOSTS=(1 2 3 4 5 6 7 8)
 MOUNTING=(2 3 6 7 8)
+FAR=9
+FAR_ONE_WAY_MS=10
+[[ " $ROWS " != *" distant "* ]] || HOSTS+=("$FAR")
 export RAFTFS_NOSUSPEND=1 # no sleep hook reaches these namespaces
 # shellcheck source=tests/bench/fs_peers.sh
 . tests/bench/fs_peers.sh
@@ -110,13 +122,25 @@ address_of() { echo "10.77.11.$1"; }
 on() { nsenter --net="$D/host$1" "${@:2}"; }
 as_server() { on "$1" env "SLOWSYNC_FILE=$D/disk/ms" "LD_PRELOAD=$B/slowsync.so" "${@:2}"; }
 
+# The program counts the round trips in $D/trips.
+make_long_link() { # host
+	"$B/tests/system/programs/delay" "port$1" "$FAR_ONE_WAY_MS" eth0 "$D/trips" >"$D/delay" &
+	try_until 10 grep -q ready "$D/delay"
+	ip link set "port$1" master switch
+	ip link set eth0 netns "$D/host$1"
+}
+
 make_hosts() {
 	local host
 	ip link add switch up type bridge
 	for host in "${HOSTS[@]}"; do
 		touch "$D/host$host"
 		unshare --net="$D/host$host" ip link set lo up
-		ip link add "port$host" up master switch type veth peer name eth0 netns "$D/host$host"
+		if [ "$host" = "$FAR" ]; then
+			make_long_link "$host"
+		else
+			ip link add "port$host" up master switch type veth peer name eth0 netns "$D/host$host"
+		fi
 		on "$host" ip address add "$(address_of "$host")/24" dev eth0
 		on "$host" ip link set eth0 up
 	done
@@ -216,12 +240,21 @@ mount_everywhere() { # system
 	done
 }
 
+# Prints a script with the arguments SYSTEM HOST DIRECTORY, so that a work can make a new mount.
+describe_mount() {
+	declare -p D FROM options
+	declare -f on address_of try_until has_three_copies mount_{raftfs,moosefs,cephfs}
+	# shellcheck disable=SC2016 # for the script
+	echo '"mount_$1" "${@:2}"'
+}
+
 # Prints the lines of the works. It uses the variables of run_row.
 measure() { # rounds, row, options of lan_works.py...
 	limit_links "$mbit" "${HOSTS[@]}"
 	! is_witness "$WITNESS" || limit_links "$witness_mbit" "$WITNESS"
 	start_raftfs "$nodes"
 	mount_everywhere raftfs
+	describe_mount >"$D/mount"
 	[[ $peers != *default* && $2 != witness && $2 != pgbench ]] || mount_everywhere default
 	# shellcheck disable=SC2086 # lists
 	python3 -B "tests/bench/$works.py" "$2" "$D" "${@:3}" --mbit "$mbit" --rounds "$1" --raftfs "$FROM/raftfs" \
@@ -250,7 +283,8 @@ run_row() { # row, options of lan_works.py...
 	[[ ! $1 =~ $ROLE_ROW ]] || works=lan_roles peers='' MOUNTING=(1 2 6)
 	[ "${witness_mbit:-0}" = 0 ] || witness_mbit=${WITNESS_MBIT:-$witness_mbit}
 	[ "$mbit" = 0 ] || mbit=${MBIT:-$mbit}
-	[ "$options" != defaults ] || peers=${peers/default/}
+	[[ ! $1 =~ shared|distant ]] || works=lan_sharing
+	[[ $options != defaults && $1 != distant ]] || peers=${peers/default/}
 	[[ $nodes = 3 && $1 != sizes_link ]] || peers=
 	echo "row $1: $nodes nodes, $mbit Mbit/s, ${SYNC_MS:-$sync_ms} ms more for a sync," \
 		"-o $options${witness_mbit:+; the witness has $witness_mbit Mbit/s and $WITNESS_SYNC_MS ms}"
