@@ -35,15 +35,24 @@ void handle_close(struct handle *file)
 	file->ops = NULL;
 }
 
+static bool is_on_fuse(const struct handle *local)
+{
+	struct statfs space;
+
+	return fstatfs(local->fd, &space) == 0 &&
+	       space.f_type == FUSE_SUPER_MAGIC;
+}
+
+bool handle_may_meet(const struct handle *dir, const struct handle *top)
+{
+	return dir->fs == NULL || top->fs != NULL || is_on_fuse(top);
+}
+
 /* A mount shows the cluster's inode numbers. The ctime, in nanoseconds, tells a
  * mount of this cluster from other file systems. */
 static bool is_on_mount(struct handle local, struct handle remote)
 {
-	struct statfs space;
-
-	return fstatfs(local.fd, &space) == 0 &&
-	       space.f_type == FUSE_SUPER_MAGIC &&
-	       local.ops->refresh(&local) == RFS_ERR_OK &&
+	return is_on_fuse(&local) && local.ops->refresh(&local) == RFS_ERR_OK &&
 	       remote.ops->refresh(&remote) == RFS_ERR_OK &&
 	       local.attr.ctime_ns == remote.attr.ctime_ns;
 }

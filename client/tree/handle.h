@@ -149,6 +149,10 @@ static inline bool handle_is_open(const struct handle *file)
  * through a raftfs mount. */
 bool handle_is_same(const struct handle *a, const struct handle *b);
 
+/* Returns false if `top` is certainly neither `dir` nor a directory above it.
+ * Both are open. Asks nothing of the cluster. */
+bool handle_may_meet(const struct handle *dir, const struct handle *top);
+
 /* Gives a file of the cluster the owner, mode and times of *want, where
  * file->attr differs. A change of owner removes capabilities, so set extended
  * attributes afterwards. */

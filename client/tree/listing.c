@@ -79,41 +79,105 @@ enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 	return listing_read_more(fs, ino, SIZE_MAX, listing);
 }
 
-enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
+static enum rfs_err add_page(struct raftfs *fs, struct listing *listing,
+			     const struct raftfs_page *page)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (page->count > 0)
+		listing->cookie = page->entries[page->count - 1].cookie;
+	listing->has_more = !page->end;
+	for (size_t i = 0; i < page->count && err == RFS_ERR_OK; i++)
+		err = add_entry(fs, listing, page, i);
+	return err;
+}
+
+/* Adds pages until the listing has count_min entries. Frees it after an error.
+ */
+static enum rfs_err read_pages(struct raftfs *fs, uint64_t ino,
 			       size_t count_min, struct listing *listing)
 {
 	enum rfs_err err = RFS_ERR_OK;
-	uint64_t cookie = listing->cookie;
-	bool end = false;
 
-	listing_free(listing);
-	while (!end && listing->count < count_min && err == RFS_ERR_OK) {
+	while (listing->has_more && listing->count < count_min &&
+	       err == RFS_ERR_OK) {
 		struct raftfs_page page;
 
-		err = raftfs_readdir(fs, ino, cookie, true, &page);
+		err = raftfs_readdir(fs, ino, listing->cookie, true, &page);
 		if (err != RFS_ERR_OK)
 			break;
-		if (page.count > 0)
-			cookie = page.entries[page.count - 1].cookie;
-		end = page.end;
-		for (size_t i = 0; i < page.count && err == RFS_ERR_OK; i++)
-			err = add_entry(fs, listing, &page, i);
+		err = add_page(fs, listing, &page);
 		raftfs_page_free(&page);
 	}
-	if (err != RFS_ERR_OK) {
+	if (err == RFS_ERR_OK)
+		listing_sort(listing);
+	else
 		listing_free(listing);
-		return err;
-	}
-	listing->has_more = !end;
+	return err;
+}
+
+enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
+			       size_t count_min, struct listing *listing)
+{
+	const uint64_t cookie = listing->cookie;
+
+	listing_free(listing);
 	listing->cookie = cookie;
-	listing_sort(listing);
-	return RFS_ERR_OK;
+	listing->has_more = true;
+	return read_pages(fs, ino, count_min, listing);
+}
+
+struct listing_ahead *listing_ahead_new(struct raftfs *fs,
+					const struct raftfs_page *page,
+					size_t *total_names)
+{
+	struct listing names = {.count = 0};
+	struct listing_ahead *ahead = add_page(fs, &names, page) == RFS_ERR_OK
+					      ? malloc(sizeof(*ahead))
+					      : NULL;
+
+	if (ahead == NULL) {
+		listing_free(&names);
+		return NULL;
+	}
+	listing_sort(&names);
+	*ahead = (struct listing_ahead){names, total_names};
+	*total_names += names.count;
+	return ahead;
+}
+
+/* Returns the names, and frees the rest. */
+static struct listing unwrap(struct listing_ahead *ahead)
+{
+	const struct listing names = ahead->names;
+
+	*ahead->total_names -= names.count;
+	free(ahead);
+	return names;
+}
+
+enum rfs_err listing_read_rest(struct raftfs *fs, struct listing_entry *dir,
+			       struct listing *listing)
+{
+	*listing = unwrap(dir->ahead);
+	dir->ahead = NULL;
+	return read_pages(fs, dir->attr.ino, SIZE_MAX, listing);
+}
+
+void listing_free_entry(const struct listing_entry *entry)
+{
+	free(entry->name);
+	if (entry->ahead == NULL)
+		return;
+	struct listing names = unwrap(entry->ahead);
+
+	listing_free(&names);
 }
 
 void listing_free(struct listing *listing)
 {
 	for (size_t i = 0; i < listing->count; i++)
-		free(listing->entries[i].name);
+		listing_free_entry(&listing->entries[i]);
 	free(listing->entries);
 	*listing = (struct listing){.count = 0};
 }

@@ -12,16 +12,23 @@ struct listing_entry {
 	/* True if the file certainly has no extended attributes; false if it
 	 * may have some. */
 	bool lacks_xattrs;
+	bool was_asked_ahead; /* by walk_ahead.h */
+	/* The directory's first page, or NULL. The listing owns it. */
+	struct listing_ahead *ahead;
 };
 
 struct listing {
 	struct listing_entry *entries;
 	size_t count;
 	size_t room;
-	/* The directory has further entries. Set only by listing_read_more().
-	 */
+	/* The directory has further entries. They follow after `cookie`. */
 	bool has_more;
 	uint64_t cookie;
+};
+
+struct listing_ahead {
+	struct listing names;
+	size_t *total_names; /* includes names.count while this struct exists */
 };
 
 /* Reads every entry with its attributes. If attr.version is 0, only inode and
@@ -35,6 +42,18 @@ RFS_MUST_USE enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
 					    size_t count_min,
 					    struct listing *listing);
 void listing_free(struct listing *listing);
+/* For an entry that is taken out of its listing. */
+void listing_free_entry(const struct listing_entry *entry);
+
+/* Keeps the first page of a directory, and counts its names in *total_names.
+ * Returns NULL after any error. */
+struct listing_ahead *listing_ahead_new(struct raftfs *fs,
+					const struct raftfs_page *page,
+					size_t *total_names);
+/* Like listing_read(), but begins with dir->ahead, which it takes. */
+RFS_MUST_USE enum rfs_err listing_read_rest(struct raftfs *fs,
+					    struct listing_entry *dir,
+					    struct listing *listing);
 
 /* To build a listing from another source than the cluster, call listing_add()
  * for each name, and then listing_sort(). */

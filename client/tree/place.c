@@ -223,7 +223,8 @@ bool place_lies_in(const struct handle *dir, const struct handle *top)
 	struct handle at, above;
 	bool found = false;
 
-	if (!handle_is_open(dir) || handle_copy(dir, &at) != RFS_ERR_OK)
+	if (!handle_is_open(dir) || !handle_may_meet(dir, top) ||
+	    handle_copy(dir, &at) != RFS_ERR_OK)
 		return false;
 	while (!(found = handle_is_same(&at, top)) &&
 	       at.ops->open(&at, "..", NULL, HANDLE_LOOK, &above) ==

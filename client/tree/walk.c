@@ -6,12 +6,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
+#include "client/lib/core/inflight.h"
 #include "client/tree/interrupt.h"
+#include "client/tree/walk_ahead.h"
 #include "common/list.h"
 
 #define OPERANDS_AT_ONCE 256u /* each holds descriptors while it waits */
+/* A thread may have a directory of this host open on each level. */
+#define THREAD_DESCRIPTORS 64u
 
 static void note_result(struct walk *walk, const struct walk_item *item,
 			enum rfs_err err)
@@ -137,7 +142,7 @@ static void count_found(struct walk *walk, const struct raftfs_attr *attr)
 
 /* The entries of one name. NULL: that listing lacks the name. */
 struct seen {
-	const struct listing_entry *from, *to;
+	struct listing_entry *from, *to;
 };
 
 static enum rfs_err open_both(const struct walk *walk, struct walk_item *item,
@@ -234,6 +239,7 @@ static void visit_next_name(struct walk *walk, struct walk_item *dir)
 	item->dir = &dir->to;
 	item->depth = dir->depth + 1;
 	item->lacks_xattrs = any->lacks_xattrs;
+	item->to_entry = seen.to;
 	dir->unfinished++;
 	add_task(walk, dir);
 	visit(walk, item, open_both(walk, item, seen));
@@ -283,10 +289,12 @@ enum rfs_err walk_reach_again(const struct walk_item *item)
 	return handle_error_of_cluster(err);
 }
 
-static enum rfs_err list_target(struct walk_item *item)
+static enum rfs_err list_target(struct walk *walk, struct walk_item *item)
 {
 	const struct handle *dir = &item->to;
-	enum rfs_err err = dir->ops->list(dir, &item->to_names);
+	enum rfs_err err = walk->verb->reads_ahead
+				   ? walk_ahead_list(walk, item)
+				   : dir->ops->list(dir, &item->to_names);
 
 	if (err != RFS_ERR_STALE || dir->fs == NULL)
 		return err;
@@ -310,7 +318,7 @@ enum rfs_err walk_descend(struct walk *walk, struct walk_item *item)
 			listing_read_more(item->to.fs, item->to.attr.ino,
 					  walk->verb->batch_names, names));
 	else if (err == RFS_ERR_OK && walk->verb->visits_extra && !item->is_new)
-		err = list_target(item);
+		err = list_target(walk, item);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (walk->verb->listed != NULL)
@@ -352,13 +360,26 @@ static void allow_all_descriptors(void)
 	setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+/* More threads than calls in flight would only wait. */
+static unsigned int count_threads(const struct walk *walk)
+{
+	struct rlimit limit;
+
+	if (!walk->report->is_far || getrlimit(RLIMIT_NOFILE, &limit) != 0)
+		return walk->verb->threads;
+	const rlim_t most =
+		MIN(INFLIGHT_CALLS_MAX, limit.rlim_max / THREAD_DESCRIPTORS);
+
+	return MAX(walk->verb->threads, (unsigned int)most);
+}
+
 bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 		struct walk_report *report, void *ctx)
 {
 	*walk = (struct walk){.verb = verb, .report = report, .ctx = ctx};
 	if (verb->threads == 1 || report->is_in_order)
 		return true;
-	walk->pool = pool_new(verb->threads, run, walk);
+	walk->pool = pool_new(count_threads(walk), run, walk);
 	if (walk->pool == NULL)
 		report->fail(report, "threads", RFS_ERR_NOMEM);
 	return walk->pool != NULL;

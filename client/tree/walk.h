@@ -45,6 +45,7 @@ struct walk_item {
 	struct handle own_dir;
 	struct listing from_names, to_names;
 	size_t from_next, to_next;
+	struct listing_entry *to_entry; /* in parent->to_names; may be NULL */
 	_Atomic size_t unfinished; /* counts the item itself and its children */
 	bool has_descended;
 	char text[];
@@ -53,12 +54,16 @@ struct walk_item {
 struct walk;
 
 struct walk_verb {
+	/* If above 1, a far cluster gets more (walk_report.is_far). */
 	unsigned int threads;
 	bool visits_extra; /* also visit names that only the target has */
 	/* If not 0, directories are listed in batches of about this many names.
 	 * That is allowed only if the walk has one thread, no source tree, and
 	 * a target tree in the cluster. */
 	size_t batch_names;
+	/* Read directories before the walk reaches them (walk_ahead.h). That is
+	 * allowed only where batch_names would be, and not together with it. */
+	bool reads_ahead;
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
 	/* The remaining callbacks may be NULL. choose() supplies the sorted
 	 * names of a source directory, in place of its listing. It may supply
@@ -68,7 +73,8 @@ struct walk_verb {
 	enum rfs_err (*choose)(struct walk *walk, const struct walk_item *dir,
 			       struct listing *names);
 	/* In a walk of one tree, this gets the listing of each directory before
-	 * its names are visited. It may reorder the names, and remove some. */
+	 * its names are visited. It may reorder the names, and remove some
+	 * with listing_free_entry(). */
 	void (*listed)(struct walk *walk, const struct walk_item *dir,
 		       struct listing *names);
 	enum rfs_err (*leave)(struct walk *walk, struct walk_item *item);
@@ -85,6 +91,9 @@ struct walk_report {
 	void (*tick)(void *report);
 	/* use one thread, whatever walk_verb.threads says */
 	bool is_in_order;
+	/* Each request takes a round trip over a network, so that more threads
+	 * are needed to keep the link busy. */
+	bool is_far;
 	_Atomic bool gives_up; /* fail() may set it to stop the walk */
 	_Atomic uint64_t found_files, found_bytes;
 };
@@ -98,6 +107,7 @@ struct walk {
 	struct pool *pool;
 	struct pool_task *waiting;
 	size_t operands;
+	size_t ahead_names; /* that were read ahead, and are not yet used */
 };
 
 /* Reports an error and returns false if no threads could be started. */

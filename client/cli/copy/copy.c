@@ -3,17 +3,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/cli/files/at.h"
 #include "client/lib/session.h"
 #include "client/tree/content.h"
+#include "client/tree/interrupt.h"
 #include "client/tree/put_file.h"
 #include "client/cli/copy/transfer.h"
 #include "client/cli/files/host_paths.h"
 #include "client/tree/walk.h"
 
 #define THREADS 16u
+/* The walk of a remote client has more threads. Beyond THREADS, files are
+ * copied together only within this size, which bounds memory and the queue of a
+ * slow link. */
+#define TOGETHER_BYTES (UINT64_C(2) << 20)
 
 struct copy {
 	struct transfer transfer;
@@ -25,6 +31,11 @@ struct copy {
 	const char *to_path;
 	struct place to;
 	void *names; /* struct name_in_use, a tree of tsearch(3) */
+
+	pthread_mutex_t lock; /* protects the fields below */
+	pthread_cond_t file_ended;
+	unsigned int running_files;
+	uint64_t running_bytes;
 };
 
 /* --- the walk --- */
@@ -60,6 +71,31 @@ static enum rfs_err leave_dir(struct walk *walk, struct walk_item *item)
 		       : err;
 }
 
+static enum rfs_err copy_file(struct copy *copy, struct put_file_order *order)
+{
+	const uint64_t bytes = MIN(order->from->attr.size, TOGETHER_BYTES);
+
+	pthread_mutex_lock(&copy->lock);
+	while (copy->running_files >= THREADS &&
+	       copy->running_bytes + bytes > TOGETHER_BYTES)
+		pthread_cond_wait(&copy->file_ended, &copy->lock);
+	copy->running_files++;
+	copy->running_bytes += bytes;
+	pthread_mutex_unlock(&copy->lock);
+	/* The walk may have stopped during the wait. It has then failed. */
+	const bool is_left_out =
+		copy->transfer.report.gives_up || interrupt_is_pending();
+	const enum rfs_err err = is_left_out ? RFS_ERR_OK : put_file_run(order);
+
+	copy->transfer.done_files += !is_left_out && err == RFS_ERR_OK;
+	pthread_mutex_lock(&copy->lock);
+	copy->running_files--;
+	copy->running_bytes -= bytes;
+	pthread_cond_broadcast(&copy->file_ended);
+	pthread_mutex_unlock(&copy->lock);
+	return err;
+}
+
 static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 {
 	struct copy *copy = walk->ctx;
@@ -81,9 +117,8 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 	    !cli_skips(copy->transfer.cli,
 		       handle_is_open(&item->to) ? "replace" : "create",
 		       item->to_path))
-		err = put_file_run(&order);
+		err = copy_file(copy, &order);
 	item->source_failed = order.source_failed;
-	copy->transfer.done_files += err == RFS_ERR_OK;
 	return err;
 }
 
@@ -375,7 +410,8 @@ struct direction {
 static int run_copy(struct cli *cli, const struct direction *way, int argc,
 		    char **argv)
 {
-	struct copy copy = {.is_recursive = false};
+	struct copy copy = {.lock = PTHREAD_MUTEX_INITIALIZER,
+			    .file_ended = PTHREAD_COND_INITIALIZER};
 	int status = cli_options(cli, &argc, &argv, way->letters, cli_flag,
 				 &copy.is_recursive);
 

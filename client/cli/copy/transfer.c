@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "client/tree/handle.h"
 #include "client/tree/interrupt.h"
 #include "common/os/clock.h"
@@ -35,6 +36,8 @@ void transfer_begin(struct transfer *transfer, struct cli *cli,
 	transfer->verb = verb;
 	transfer->started_ns = clock_raw_ns();
 	transfer->report.is_in_order = is_dry(transfer);
+	transfer->report.is_far =
+		cli != NULL && cli->fs != NULL && session_is_remote(cli->fs);
 	transfer->progress = isatty(STDERR_FILENO) && !is_dry(transfer);
 }
 

@@ -156,6 +156,7 @@ static void add_operand(struct du *du, char *path)
 	static const struct walk_verb verb = {
 		.threads = 1,
 		.visits_extra = true,
+		.reads_ahead = true,
 		.visit = visit,
 		.leave = leave,
 	};

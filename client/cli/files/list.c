@@ -194,7 +194,7 @@ static void listed(struct walk *walk, const struct walk_item *dir,
 		    is_shown(ls, entry.name))
 			listing->entries[kept++] = entry;
 		else
-			free(entry.name);
+			listing_free_entry(&entry);
 	}
 	listing->count = kept;
 }
@@ -222,6 +222,7 @@ static void list_operands(struct ls *ls, struct listing *operands)
 {
 	static const struct walk_verb verb = {.threads = 1,
 					      .visits_extra = true,
+					      .reads_ahead = true,
 					      .visit = walk_descend,
 					      .listed = listed};
 	const bool sorts = ls->order != 0 || ls->reverse || ls->recursive;
