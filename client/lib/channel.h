@@ -92,7 +92,7 @@ bool channel_try_end(struct channel *channel, struct call *call);
 
 /* A group is several concurrent requests for which one thread waits. They must
  * not need sequence numbers, as changes do. */
-#define CHANNEL_GROUP_MAX 8u
+#define CHANNEL_GROUP_MAX 10u
 struct channel_group {
 	struct call calls[CHANNEL_GROUP_MAX];
 	/* A bit for each begun call. Only the waiting thread uses it. */

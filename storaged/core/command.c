@@ -112,7 +112,7 @@ uint8_t command_version(const struct command *command)
 	if (command->op == COMMAND_LEASE_RETURN &&
 	    (command->flags & COMMAND_HOLD_FILES))
 		return COMMAND_VERSION_RANGES;
-	if (command->note.bytes > 0)
+	if (command->note.bytes > 0 && op_since(command->op) < COMMAND_VERSION_NOTES)
 		return COMMAND_VERSION_NOTES;
 	if (turns_time(command))
 		return COMMAND_VERSION_TURN;
@@ -886,7 +886,7 @@ enum rfs_err command_encode(const struct command *command, void *image,
 	writer_u64le(&w, command->seq);
 	writer_u64le(&w, command->acked_below);
 	write_fields(&w, command, row->fields | (form ? form->fields : 0));
-	if (command->note.bytes > 0 || command->shows_lock)
+	if (command_version(command) >= COMMAND_VERSION_NOTES && (row->traits & OP_NOTED))
 		write_short(&w, command->note);
 	if (command->sticky_uid != 0)
 		writer_u32le(&w, command->sticky_uid);

@@ -128,6 +128,8 @@
 /* This format added AWAIT_HOLDER. */
 #define COMMAND_VERSION_READERS 33u
 #define COMMAND_VERSION_SHOWN_LOCKS 33u /* command.shows_lock */
+/* This format added LOCK_SHARE, LOCK_PROGRAM and UNLOCK_PROGRAMS. */
+#define COMMAND_VERSION_SHARES 33u
 #define COMMAND_VERSION_STICKY 33u /* command.sticky_uid */
 /* This format added the flags COMMAND_IF_ALONE and COMMAND_LOST. */
 #define COMMAND_VERSION_MAPPED 33u
@@ -362,6 +364,19 @@ enum command_op {
 	 * flags: LOCK_UNTOUCHED] Give these locks to the command's session
 	 * (lock_claims.h). No seq. LOCKED: the locks are lost. */
 	COMMAND_LOCK_RECLAIM = 217,
+	/* [ino] Take a shared lock delegation: the session grants shared locks
+	 * by itself until LOCK_RESET, and its locks leave the cluster's table.
+	 * LOCKED: an exclusive lock is held or wanted. */
+	COMMAND_LOCK_SHARE = 64,
+	/* [ino flags: PROGRAM_RUNS or PROGRAM_WRITES, and PROGRAM_BREAKS;
+	 * target: 0, or the value of the first attempt] Take or confirm a
+	 * program lock (program_locks.h) -> value = 0 if the session has it. Other
+	 * holders are asked first; value is then the entry's index. LOCKED: one
+	 * of them has confirmed its lock after the index `target`. */
+	COMMAND_LOCK_PROGRAM = 65,
+	/* [data: up to COMMAND_PROGRAMS_MAX inodes, u64 each] Release the
+	 * session's program locks on these files. */
+	COMMAND_UNLOCK_PROGRAMS = 66,
 
 	/* The next ops manage directory delegations (delegations.h). A
 	 * delegation, or "hold", is a session's exclusive right to change some
@@ -625,6 +640,11 @@ enum command_op {
 /* LOCK_RECLAIM: fail if anybody has taken any lock on the file since the old
  * session expired. */
 #define COMMAND_LOCK_UNTOUCHED (1u << 0)
+#define COMMAND_PROGRAM_RUNS (1u << 0)
+#define COMMAND_PROGRAM_WRITES (1u << 1)
+/* LOCK_PROGRAM: end the locks of holders that have not answered. */
+#define COMMAND_PROGRAM_BREAKS (1u << 2)
+#define COMMAND_PROGRAMS_MAX 256u
 /* BATCH: end the delegation after the last part. */
 #define COMMAND_HOLD_END      (1u << 0)
 /* LEASE_RETURN: give up the exclusive right (HOLD_FILE) to the listed files. */

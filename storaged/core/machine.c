@@ -27,6 +27,7 @@
 #include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
+#include "storaged/core/session/program_locks.h"
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/journal/journal_write.h"
 #include "storaged/core/objects/commands.h"
@@ -127,6 +128,9 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_LOCK_RETURN] = locks_return,
 	[COMMAND_LOCK_RESET] = locks_reset,
 	[COMMAND_LOCK_RECLAIM] = locks_reclaim,
+	[COMMAND_LOCK_SHARE] = locks_share,
+	[COMMAND_LOCK_PROGRAM] = program_locks_take,
+	[COMMAND_UNLOCK_PROGRAMS] = program_locks_release,
 	[COMMAND_HOLD] = hold_dirs_take,
 	[COMMAND_HOLD_NUMBERS] = delegations_take_numbers,
 	[COMMAND_BATCH] = batch_run,

@@ -353,6 +353,28 @@ static const struct op_row rows[] = {
 		.fields = F_SESSION | F_INO | F_TARGET | F_FLAGS | F_DATA,
 		.flags = COMMAND_LOCK_UNTOUCHED,
 	},
+	[COMMAND_LOCK_SHARE] = {
+		.name = "share-locks",
+		.op_class = OP_CLASS_LOCK,
+		.since = COMMAND_VERSION_SHARES,
+		.traits = OP_NOTED,
+		.fields = F_ONCE | F_INO,
+	},
+	[COMMAND_LOCK_PROGRAM] = {
+		.name = "lock-program",
+		.op_class = OP_CLASS_LOCK,
+		.since = COMMAND_VERSION_SHARES,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_INO | F_TARGET | F_FLAGS,
+		.flags = COMMAND_PROGRAM_RUNS | COMMAND_PROGRAM_WRITES |
+			COMMAND_PROGRAM_BREAKS,
+	},
+	[COMMAND_UNLOCK_PROGRAMS] = {
+		.name = "unlock-programs",
+		.op_class = OP_CLASS_LOCK,
+		.since = COMMAND_VERSION_SHARES,
+		.fields = F_ONCE | F_DATA,
+	},
 	[COMMAND_HOLD] = {
 		.name = "hold",
 		.op_class = OP_CLASS_DELEGATION,

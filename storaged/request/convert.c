@@ -41,6 +41,9 @@ SAME(LOCK_BORROW);
 SAME(LOCK_RETURN);
 SAME(LOCK_RESET);
 SAME(LOCK_RECLAIM);
+SAME(LOCK_SHARE);
+SAME(LOCK_PROGRAM);
+SAME(UNLOCK_PROGRAMS);
 SAME(HOLD_NUMBERS);
 SAME(BATCH);
 SAME(LEASE);
@@ -259,6 +262,7 @@ take_session_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_OPEN:
 	case COMMAND_RELEASE:
 	case COMMAND_LOCK_BORROW:
+	case COMMAND_LOCK_SHARE:
 	case COMMAND_HOLD_FILE:
 		return RFS_ERR_OK;
 	case COMMAND_LOCK:
@@ -289,6 +293,10 @@ take_session_fields(const DistributedFs__FileRequest *request,
 					 request_parts_before(request));
 		command->flags = request->flags;
 		command->data = view(request->data);
+		return RFS_ERR_OK;
+	case COMMAND_LOCK_PROGRAM:
+		command->target = request->cookie;
+		command->flags = request->flags;
 		return RFS_ERR_OK;
 	case COMMAND_LOCK_RECLAIM:
 		command->target = request->cookie;
@@ -424,6 +432,7 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		return RFS_ERR_OK;
 	case COMMAND_CLONE:
 	case COMMAND_ACCESSED:
+	case COMMAND_UNLOCK_PROGRAMS:
 		command->ino = 0;
 		command->data = view(request->data);
 		return RFS_ERR_OK;

@@ -48,6 +48,10 @@ enum lockcall_op {
 	 * without asking the cluster. Fails with LOCKED if others have locks.
 	 */
 	LOCKCALL_BORROW,
+	/* Takes a shared lock delegation: the right to grant shared locks,
+	 * which other clients may have too. It ends with LOCKCALL_RESET. Fails
+	 * with LOCKED if an exclusive lock is held or wanted. */
+	LOCKCALL_SHARE,
 	/* Returns the lock delegation to the cluster; `table` has the locks
 	 * granted under it. */
 	LOCKCALL_RETURN,

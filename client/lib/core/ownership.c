@@ -34,7 +34,8 @@ bool ownership_answered(struct ownership *ownership, struct inflight *inflight,
 static bool is_upkeep(DistributedFs__FileOp op)
 {
 	return op == OP(RELEASE) || op == OP(ACCESSED) || op == OP(LEASE) ||
-	       op == OP(LEASE_RETURN) || op == OP(LOCK_RETURN);
+	       op == OP(LEASE_RETURN) || op == OP(LOCK_RETURN) ||
+	       op == OP(UNLOCK_PROGRAMS);
 }
 
 /* A change that timed out may still be in a socket or in an uncommitted log. */

@@ -391,6 +391,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
 	case COMMAND_LOCK_RECLAIM:
+	case COMMAND_LOCK_SHARE:
+	case COMMAND_LOCK_PROGRAM:
+	case COMMAND_UNLOCK_PROGRAMS:
 	case COMMAND_HOLD_UNUSED:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:

@@ -13,6 +13,12 @@
  * change. Each comment gives in brackets what follows the letter in the key,
  * and then says what the record is. */
 enum key_kind {
+	/* [session, inode] another session wants that program lock */
+	KEY_PROGRAM_WANTED = '7',
+	/* [session, inode] finds the KEY_PROGRAM records of a session */
+	KEY_PROGRAM_OF = '8',
+	/* [inode, session] a program lock (program_locks.h) */
+	KEY_PROGRAM = '9',
 	/* [set, object] an object in an enum catalog_set (catalog.h) */
 	KEY_OBJECT_SET = 'A',
 	/* [nothing] the object store's mode and totals */

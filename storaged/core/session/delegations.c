@@ -207,6 +207,9 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
+	case COMMAND_LOCK_SHARE:
+	case COMMAND_LOCK_PROGRAM:
+	case COMMAND_UNLOCK_PROGRAMS:
 	case COMMAND_ACCESSED: /* the read itself was checked */
 	case COMMAND_HOLD:     /* checked in hold_dirs.c */
 	case COMMAND_HOLD_UNUSED:

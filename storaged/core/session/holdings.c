@@ -161,6 +161,8 @@ static void give_locks(struct holdings *list, const struct inode *inode)
 	if (locks_load(list->kv, inode->ino, &record) == RFS_ERR_OK) {
 		if (record.borrower != 0)
 			give_delegated(list, inode, record.borrower);
+		for (uint32_t i = 0; i < record.sharer_count; i++)
+			give_delegated(list, inode, record.sharers[i]);
 		for (size_t i = 0; i < record.table.count; i++)
 			give_lock(list, inode, &record.table.locks[i]);
 	}

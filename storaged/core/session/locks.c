@@ -13,6 +13,7 @@
 #include "storaged/core/session/expired.h"
 #include "storaged/core/session/lock_claims.h"
 #include "storaged/core/session/notes.h"
+#include "storaged/core/session/program_locks.h"
 
 #define HEAD_BYTES   10u
 #define RECORD_BYTES (HEAD_BYTES + LOCKTABLE_LOCKS_MAX * LOCKTABLE_LOCK_BYTES)
@@ -23,8 +24,9 @@
 
 /* The first byte of a record says which locking rules apply. A command of
  * format 14 or later sets LINUX_RULES. The choice is stored because the end of
- * a session, which is no lock command, needs it too. */
-enum { OLD_RULES = 1, LINUX_RULES = 2 };
+ * a session, which is no lock command, needs it too. WITH_SHARERS means
+ * LINUX_RULES, and that a list of sharers precedes the locks. */
+enum { OLD_RULES = 1, LINUX_RULES = 2, WITH_SHARERS = 3 };
 
 /* --- records --- */
 
@@ -41,13 +43,61 @@ enum rfs_err locks_load(struct kv *kv, uint64_t ino,
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 	reader_init(&r, value.data, value.bytes);
-	const uint8_t rules = reader_u8(&r);
+	uint8_t rules = reader_u8(&r);
 
 	record->borrower = reader_u64le(&r);
 	record->recalled = reader_u8(&r) != 0;
+	if (rules == WITH_SHARERS) {
+		const uint32_t count = reader_u32le(&r);
+
+		if (count > LOCKS_SHARERS_MAX)
+			return kv_corrupt(kv);
+		while (record->sharer_count < count)
+			record->sharers[record->sharer_count++] =
+				reader_u64le(&r);
+		rules = LINUX_RULES;
+	}
 	err = locktable_read(&r, &record->table);
 	record->table.old_rules = rules != LINUX_RULES;
 	return err == RFS_ERR_CORRUPT ? kv_corrupt(kv) : err;
+}
+
+/* Returns record->sharer_count if the session is no sharer. */
+static uint32_t sharer_index(const struct locks_record *record,
+			     uint64_t session)
+{
+	uint32_t i = 0;
+
+	while (i < record->sharer_count && record->sharers[i] != session)
+		i++;
+	return i;
+}
+
+static bool has_delegation(const struct locks_record *record, uint64_t session)
+{
+	return record->borrower == session ||
+	       sharer_index(record, session) < record->sharer_count;
+}
+
+static bool is_delegated(const struct locks_record *record)
+{
+	return record->borrower != 0 || record->sharer_count > 0;
+}
+
+bool locks_may_hide(const struct locks_record *record,
+		    const struct lock *wanted)
+{
+	return record->borrower != 0 ||
+	       (record->sharer_count > 0 && wanted->exclusive);
+}
+
+/* Returns true if the table has no exclusive lock and no waiting request. */
+static bool is_all_shared(const struct locktable *table)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (table->locks[i].exclusive || table->locks[i].ticket != 0)
+			return false;
+	return true;
 }
 
 bool locks_exist(struct kv *kv, uint64_t ino)
@@ -66,15 +116,30 @@ bool locks_are_shown(struct kv *kv, uint64_t ino)
 	return inode_load(kv, ino, &inode) == RFS_ERR_OK && S_ISDIR(inode.mode);
 }
 
+static void write_head(struct writer *w, const struct locks_record *record)
+{
+	writer_u8(w, record->sharer_count > 0  ? WITH_SHARERS
+		     : record->table.old_rules ? OLD_RULES
+					       : LINUX_RULES);
+	writer_u64le(w, record->borrower);
+	writer_u8(w, record->recalled);
+	if (record->sharer_count > 0)
+		writer_u32le(w, record->sharer_count);
+	for (uint32_t i = 0; i < record->sharer_count; i++)
+		writer_u64le(w, record->sharers[i]);
+}
+
 static void save(struct apply *a, uint64_t ino,
 		 const struct locks_record *record)
 {
 	struct key key;
 	struct writer w;
 
+	CHECK(record->sharer_count == 0 ||
+	      (record->borrower == 0 && is_all_shared(&record->table)));
 	a->effects->locks_ino = ino;
 	lock_claims_note(a, ino, &record->table);
-	if (record->borrower == 0 && record->table.count == 0) {
+	if (!is_delegated(record) && record->table.count == 0) {
 		/* The file has no locks now, so delete its record. After an
 		 * unlock or a cancelled wait, there may be no record to delete.
 		 */
@@ -82,7 +147,9 @@ static void save(struct apply *a, uint64_t ino,
 			kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
 		return;
 	}
-	size_t bytes = HEAD_BYTES + record->table.count * LOCKTABLE_LOCK_BYTES;
+	const size_t bytes = HEAD_BYTES + sizeof(uint32_t) +
+			     record->sharer_count * sizeof(uint64_t) +
+			     record->table.count * LOCKTABLE_LOCK_BYTES;
 	uint8_t *image = malloc(bytes);
 
 	if (image == NULL) {
@@ -90,13 +157,11 @@ static void save(struct apply *a, uint64_t ino,
 		return;
 	}
 	writer_init(&w, image, bytes);
-	writer_u8(&w, record->table.old_rules ? OLD_RULES : LINUX_RULES);
-	writer_u64le(&w, record->borrower);
-	writer_u8(&w, record->recalled);
+	write_head(&w, record);
 	locktable_write(&w, &record->table);
 	CHECK(!w.bad);
 	kv_put(a->kv, key_number(&key, KEY_LOCKS, ino),
-	       (struct bytes){image, bytes});
+	       (struct bytes){image, writer_bytes(&w)});
 	free(image);
 }
 
@@ -114,7 +179,7 @@ bool locks_concern(struct kv *kv, uint64_t session, uint64_t ino)
 static void note_session(struct apply *a, uint64_t session, uint64_t ino,
 			 const struct locks_record *record)
 {
-	const bool wanted = record->borrower == session ||
+	const bool wanted = has_delegation(record, session) ||
 			    locktable_has_session(&record->table, session);
 	struct key key;
 
@@ -265,42 +330,69 @@ static bool read_lock(const struct command *command, struct lock *lock)
 	return good;
 }
 
-/* Asks the session that manages this file's locks itself (the borrower) to give
- * them back, and returns BUSY. BUSY is not recorded as an answer, so the same
- * command can be tried again. */
+/* Asks the borrower or the sharers to return their lock delegations, and
+ * returns BUSY. BUSY is not recorded as an answer, so the same command can be
+ * tried again. */
 static enum rfs_err recall(struct apply *a, struct locks_record *record)
 {
+	const bool is_shared = record->borrower == 0;
+	const uint64_t *holders =
+		is_shared ? record->sharers : &record->borrower;
+	const uint32_t count = is_shared ? record->sharer_count : 1;
 	struct key key;
 
 	if (!record->recalled) {
 		record->recalled = true;
 		save(a, a->command->ino, record);
-		kv_put(a->kv,
-		       key_pair(&key, KEY_RECALL, record->borrower,
-				a->command->ino),
-		       (struct bytes){0});
+		for (uint32_t i = 0; i < count; i++)
+			kv_put(a->kv,
+			       key_pair(&key, KEY_RECALL, holders[i],
+					a->command->ino),
+			       (struct bytes){0});
 	}
-	notes_add_waiter(a, record->borrower);
+	notes_add_waiter(a, holders[0]);
 	return RFS_ERR_BUSY;
 }
 
-static void end_loan(struct apply *a, uint64_t ino, struct locks_record *record)
+/* Ends the session's lock delegation, of either kind, if it has one. */
+static void end_loan(struct apply *a, uint64_t ino, struct locks_record *record,
+		     uint64_t session)
 {
 	struct key key;
 
+	if (!has_delegation(record, session))
+		return;
 	if (record->recalled)
-		kv_del(a->kv,
-		       key_pair(&key, KEY_RECALL, record->borrower, ino));
-	record->borrower = 0;
-	record->recalled = false;
+		kv_del(a->kv, key_pair(&key, KEY_RECALL, session, ino));
+	if (record->borrower == session) {
+		record->borrower = 0;
+	} else {
+		const uint32_t index = sharer_index(record, session);
+
+		record->sharers[index] =
+			record->sharers[--record->sharer_count];
+	}
+	record->recalled = record->recalled && is_delegated(record);
+}
+
+/* Returns true if the command's result depends on the shared locks of others.
+ * A client that tests for such locks cancels the ticket 0. */
+static bool needs_shared_locks(const struct command *command,
+			       const struct lock *lock)
+{
+	if (command->flags == COMMAND_LOCK_CANCEL)
+		return lock->ticket == 0;
+	return command->flags != COMMAND_LOCK_RELEASE && lock->exclusive;
 }
 
 static enum rfs_err change(struct apply *a, struct locks_record *record,
 			   struct lock *lock)
 {
-	if (record->borrower == a->command->session)
+	if (has_delegation(record, a->command->session))
 		return RFS_ERR_INVALID;
 	if (record->borrower != 0)
+		return recall(a, record);
+	if (record->sharer_count > 0 && needs_shared_locks(a->command, lock))
 		return recall(a, record);
 	if (a->command->linux_locks)
 		record->table.old_rules = false;
@@ -363,13 +455,57 @@ enum rfs_err locks_borrow(struct apply *a)
 	} else if (err == RFS_ERR_OK && record.borrower != 0) {
 		err = recall(a, &record);
 	} else if (err == RFS_ERR_OK &&
-		   (record.table.count > 0 || lock_claims_exist(a->kv, ino))) {
+		   (record.table.count > 0 || record.sharer_count > 0 ||
+		    lock_claims_exist(a->kv, ino))) {
 		err = RFS_ERR_LOCKED;
 	} else if (err == RFS_ERR_OK) {
 		record.borrower = session;
 		note_session(a, session, ino, &record);
 		save(a, ino, &record);
 	}
+	locktable_fini(&record.table);
+	return settled(a, err);
+}
+
+/* No new sharer joins during a recall, so that readers cannot starve a writer.
+ */
+static enum rfs_err share(struct apply *a, struct locks_record *record)
+{
+	const uint64_t session = a->command->session, ino = a->command->ino;
+
+	if (record->borrower == session)
+		return RFS_ERR_INVALID;
+	if (record->borrower != 0)
+		return recall(a, record);
+	if (has_delegation(record, session))
+		return RFS_ERR_OK;
+	if (!is_all_shared(&record->table) || record->recalled ||
+	    record->sharer_count == LOCKS_SHARERS_MAX ||
+	    lock_claims_exist(a->kv, ino))
+		return RFS_ERR_LOCKED;
+	locktable_drop_session(&record->table, session);
+	record->sharers[record->sharer_count++] = session;
+	note_session(a, session, ino, record);
+	save(a, ino, record);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err locks_share(struct apply *a)
+{
+	struct locks_record record;
+	struct inode inode;
+	enum rfs_err err = inode_load(a->kv, a->command->ino, &inode);
+
+	if (err == RFS_ERR_OK)
+		err = permissions_open(a->kv, &a->command->user, &inode);
+	if (err != RFS_ERR_OK)
+		return err;
+	/* Every change of a directory's locks must recall leases (M16). */
+	if (S_ISDIR(inode.mode))
+		return RFS_ERR_ISDIR;
+	err = locks_load(a->kv, inode.ino, &record);
+	if (err == RFS_ERR_OK)
+		err = share(a, &record);
 	locktable_fini(&record.table);
 	return settled(a, err);
 }
@@ -405,7 +541,7 @@ enum rfs_err locks_return(struct apply *a)
 			err = RFS_ERR_INVALID;
 	}
 	if (err == RFS_ERR_OK) {
-		end_loan(a, ino, &record);
+		end_loan(a, ino, &record, session);
 		adopt(a, &record.table);
 		grant(a, ino, &record.table);
 		note_session(a, session, ino, &record);
@@ -422,12 +558,16 @@ static enum rfs_err restate(struct apply *a, struct locks_record *record,
 			    const struct locktable *listed, bool may_borrow)
 {
 	const uint64_t session = a->command->session;
+	const bool others_share = record->sharer_count >
+				  (has_delegation(record, session) ? 1u : 0u);
 	enum rfs_err err = RFS_ERR_OK;
 
+	if (others_share && !is_all_shared(listed))
+		return RFS_ERR_LOCKED;
 	locktable_drop_session(&record->table, session);
 	record->table.old_rules = false;
-	const bool borrows =
-		may_borrow && record->table.count == 0 && !record->recalled;
+	const bool borrows = may_borrow && record->table.count == 0 &&
+			     !record->recalled && !others_share;
 
 	for (size_t i = 0; i < listed->count && !borrows && !err; i++) {
 		struct lock lock = listed->locks[i];
@@ -437,7 +577,7 @@ static enum rfs_err restate(struct apply *a, struct locks_record *record,
 	}
 	if (err != RFS_ERR_OK)
 		return err;
-	end_loan(a, a->command->ino, record);
+	end_loan(a, a->command->ino, record, session);
 	record->borrower = borrows ? session : 0;
 	a->result->value = borrows;
 	grant(a, a->command->ino, &record->table);
@@ -497,7 +637,8 @@ void locks_end_session(struct apply *a, uint64_t session)
 	const bool has_claims = a->command->op == COMMAND_EXPIRE_CLAIMING &&
 				expired_find(a->kv, session, &expired);
 
-	if (first_file(a->kv, session, &ino))
+	if (first_file(a->kv, session, &ino) ||
+	    program_locks_any(a->kv, session))
 		kv_put(a->kv, key_pair(&key, KEY_LOCKER, ENDED, session),
 		       (struct bytes){&claims, has_claims});
 }
@@ -512,6 +653,19 @@ static bool leaves_claims(struct kv *kv, uint64_t session)
 	       value.bytes > 0;
 }
 
+/* The cluster does not see the locks of sharers. So a new claim must count any
+ * shared lock as taken. No sharer joins while the claim exists. */
+static void note_sharers(struct apply *a, uint64_t ino,
+			 const struct locks_record *record)
+{
+	struct lock any = {.session = record->sharers[0],
+			   .last = LOCKTABLE_END};
+
+	if (record->sharer_count > 0)
+		lock_claims_note(
+			a, ino, &(struct locktable){.locks = &any, .count = 1});
+}
+
 static void give_up(struct apply *a, uint64_t session, uint64_t ino)
 {
 	struct locks_record record;
@@ -523,8 +677,8 @@ static void give_up(struct apply *a, uint64_t session, uint64_t ino)
 	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK) {
 		locktable_drop_session(&record.table, session);
 		grant(a, ino, &record.table);
-		if (record.borrower == session)
-			end_loan(a, ino, &record);
+		end_loan(a, ino, &record, session);
+		note_sharers(a, ino, &record);
 		save(a, ino, &record);
 	}
 	locktable_fini(&record.table);
@@ -538,7 +692,7 @@ void locks_reap(struct apply *a, uint32_t limit)
 	while (limit-- > 0 && first_file(a->kv, ENDED, &session)) {
 		if (first_file(a->kv, session, &ino))
 			give_up(a, session, ino);
-		else
+		else if (!program_locks_reap(a, session))
 			kv_del(a->kv,
 			       key_pair(&key, KEY_LOCKER, ENDED, session));
 	}
@@ -557,8 +711,9 @@ void locks_erase(struct apply *a, uint64_t ino)
 	struct key key;
 
 	lock_claims_erase(a, ino);
+	program_locks_erase(a, ino);
 	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK &&
-	    (record.borrower != 0 || record.table.count > 0)) {
+	    (is_delegated(&record) || record.table.count > 0)) {
 		kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
 		for (size_t i = 0; i < record.table.count; i++) {
 			const uint64_t session = record.table.locks[i].session;
@@ -570,10 +725,14 @@ void locks_erase(struct apply *a, uint64_t ino)
 				kv_del(a->kv, key_pair(&key, KEY_LOCKER,
 						       session, ino));
 		}
-		if (record.borrower != 0)
-			kv_del(a->kv, key_pair(&key, KEY_LOCKER,
-					       record.borrower, ino));
-		end_loan(a, ino, &record);
+		while (is_delegated(&record)) {
+			const uint64_t session = record.borrower != 0
+							 ? record.borrower
+							 : record.sharers[0];
+
+			kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));
+			end_loan(a, ino, &record, session);
+		}
 	}
 	locktable_fini(&record.table);
 }

@@ -7,6 +7,11 @@
  * command of another session recalls the table. That command gets BUSY until
  * the borrower has returned the table, or the borrower's session ends.
  *
+ * Several sessions, the sharers, can instead have the right to grant shared
+ * locks (COMMAND_LOCK_SHARE). The table then has only granted shared locks of
+ * other sessions. A request or test for an exclusive lock recalls all sharers,
+ * and gets BUSY until each has listed its locks or has ended (F53).
+ *
  * A client that got no answer to a command does not know which locks it has. It
  * then sends the list of its locks (COMMAND_LOCK_RESET), and its other locks on
  * that file are released.
@@ -26,11 +31,15 @@
  * in one entry; the low bits then number those locks, from 1. */
 #define LOCKS_TICKET_BITS 12u
 
+#define LOCKS_SHARERS_MAX 256u
+
 /* These apply the lock commands (command.h), in this order: change one lock;
- * delegate a file's locks to a session; take them back; replace a session's
- * locks with a list; restore the locks of an expired session. */
+ * delegate a file's locks to a session, or only its shared locks; take them
+ * back; replace a session's locks with a list; restore the locks of an expired
+ * session. */
 enum rfs_err locks_change(struct apply *a);
 enum rfs_err locks_borrow(struct apply *a);
+enum rfs_err locks_share(struct apply *a);
 enum rfs_err locks_return(struct apply *a);
 enum rfs_err locks_reset(struct apply *a);
 enum rfs_err locks_reclaim(struct apply *a);
@@ -53,8 +62,12 @@ struct locks_record {
 	/* The session that manages the file's locks by itself (a lock
 	 * delegation), or 0. */
 	uint64_t borrower;
-	/* True if the session in `borrower` was asked to return its lock
-	 * delegation. */
+	/* The sessions that grant shared locks by themselves. There are none
+	 * while there is a borrower. */
+	uint64_t sharers[LOCKS_SHARERS_MAX];
+	uint32_t sharer_count;
+	/* True if the borrower or the sharers were asked to return their lock
+	 * delegations. */
 	bool recalled;
 	struct locktable table; /* empty while there is a borrower */
 };
@@ -63,6 +76,11 @@ struct locks_record {
  * frees record->table, also after an error. */
 RFS_MUST_USE enum rfs_err locks_load(struct kv *kv, uint64_t ino,
 				     struct locks_record *record);
+
+/* Returns true if a session may have granted a lock by itself that conflicts
+ * with `wanted`. */
+RFS_MUST_USE bool locks_may_hide(const struct locks_record *record,
+				 const struct lock *wanted);
 
 /* Returns true if the inode has locks, or its lock delegation is out. */
 RFS_MUST_USE bool locks_exist(struct kv *kv, uint64_t ino);

@@ -370,6 +370,27 @@ static void draw_locks(struct mixed *m, struct command *c)
 			  COMMAND_LOCK_CANCEL);
 }
 
+/* On the file that other commands lock too. */
+static void draw_locked(struct mixed *m, struct command *c)
+{
+	struct writer w;
+
+	if (one_in(m, 8))
+		m->locked = pick(m, ANY_TYPE);
+	if (c->op == COMMAND_UNLOCK_PROGRAMS) {
+		writer_init(&w, m->data, sizeof(m->data));
+		writer_u64le(&w, m->locked);
+		c->data = (struct bytes){m->data, writer_bytes(&w)};
+		return;
+	}
+	c->ino = m->locked;
+	if (c->op != COMMAND_LOCK_PROGRAM)
+		return;
+	c->flags = ONE_OF(m, COMMAND_PROGRAM_RUNS, COMMAND_PROGRAM_WRITES,
+			  COMMAND_PROGRAM_WRITES | COMMAND_PROGRAM_BREAKS);
+	c->target = one_in(m, 2) ? 0 : below(m, m->fs->index);
+}
+
 /* For a claim that exists, if there is one. */
 static void draw_reclaim(struct mixed *m, struct command *c)
 {
@@ -699,6 +720,9 @@ static const struct choice {
 	{COMMAND_LOCK_RETURN, 4, draw_locks},
 	{COMMAND_LOCK_RESET, 4, draw_locks},
 	{COMMAND_LOCK_RECLAIM, 6, draw_reclaim},
+	{COMMAND_LOCK_SHARE, 4, draw_locked},
+	{COMMAND_LOCK_PROGRAM, 4, draw_locked},
+	{COMMAND_UNLOCK_PROGRAMS, 1, draw_locked},
 	{COMMAND_HOLD, 3, draw_hold},
 	{74, 3, draw_hold},  /* hold-leased */
 	{78, 3, draw_hold},  /* hold-reserving */

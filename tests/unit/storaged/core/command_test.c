@@ -74,6 +74,9 @@ static const enum command_op all_ops[] = {
 	COMMAND_HOLD_FILE,
 	COMMAND_EXPIRE_CLAIMING,
 	COMMAND_LOCK_RECLAIM,
+	COMMAND_LOCK_SHARE,
+	COMMAND_LOCK_PROGRAM,
+	COMMAND_UNLOCK_PROGRAMS,
 	COMMAND_ADMIT_REMOVALS,
 	COMMAND_AWAIT_HOLDER,
 };
@@ -173,7 +176,16 @@ static void make_sound(enum command_op op, struct command *command)
 		command->name = testfs_text("host");
 		break;
 	case COMMAND_HOLD_FILE:
+	case COMMAND_LOCK_SHARE:
 		command->ino = 5;
+		break;
+	case COMMAND_LOCK_PROGRAM:
+		command->ino = 5;
+		command->target = 65;
+		command->flags = COMMAND_PROGRAM_RUNS;
+		break;
+	case COMMAND_UNLOCK_PROGRAMS:
+		command->data = testfs_text("an inode");
 		break;
 	case COMMAND_WRITE_RANGES:
 		command->set_mask = COMMAND_SET_MTIME;
@@ -491,6 +503,9 @@ static uint8_t released_version(enum command_op op)
 		return 27;
 	case COMMAND_ADMIT_REMOVALS:
 		return 30;
+	case COMMAND_LOCK_SHARE:
+	case COMMAND_LOCK_PROGRAM:
+	case COMMAND_UNLOCK_PROGRAMS:
 	case COMMAND_AWAIT_HOLDER:
 		return 33;
 	case COMMAND_EXPIRE_KEEPING:

@@ -231,6 +231,26 @@ static void mapped_changes_need_a_file_that_nobody_locked(void **state)
 		RFS_ERR_LOCKED);
 }
 
+static void another_sharer_may_have_taken_any_shared_lock(void **state)
+{
+	const struct command share = {.op = COMMAND_LOCK_SHARE};
+	const struct lock held = shared(bytes(101, 101));
+
+	(void)state;
+	assert_int_equal(ask(mount, share, NULL), RFS_ERR_OK);
+	assert_int_equal(ask(other, share, NULL), RFS_ERR_OK);
+	expire(mount);
+	assert_int_equal(
+		ask(other, (struct command){.op = COMMAND_LOCK_RESET}, NULL),
+		RFS_ERR_OK);
+	assert_int_equal(ask(other, share, NULL), RFS_ERR_LOCKED);
+	const uint64_t heir = join_mount();
+
+	assert_int_equal(reclaim_with(heir, COMMAND_LOCK_UNTOUCHED, held),
+			 RFS_ERR_LOCKED);
+	assert_int_equal(reclaim(heir, held), RFS_ERR_OK);
+}
+
 static void a_waiter_takes_the_lock_at_the_expiry(void **state)
 {
 	(void)state;
@@ -448,6 +468,7 @@ int main(void)
 		TEST(only_a_conflicting_lock_ends_the_claim),
 		TEST(a_harmless_lock_hides_no_later_one),
 		TEST(mapped_changes_need_a_file_that_nobody_locked),
+		TEST(another_sharer_may_have_taken_any_shared_lock),
 		TEST(a_waiter_takes_the_lock_at_the_expiry),
 		TEST(a_request_that_still_waits_has_taken_nothing),
 		TEST(locks_under_a_delegation_come_back),

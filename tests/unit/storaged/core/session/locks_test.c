@@ -307,6 +307,88 @@ static void a_borrowed_table_is_asked_back(void **state)
 	testfs_end_read(fs);
 }
 
+static enum rfs_err share(struct testfs *fs, struct client *client,
+			  uint64_t ino)
+{
+	return ask(fs, client,
+		   (struct command){.op = COMMAND_LOCK_SHARE, .ino = ino});
+}
+
+static uint64_t recalled(struct testfs *fs, const struct client *client)
+{
+	struct kv kv = testfs_begin_read(fs);
+	const uint64_t ino = locks_recalled(&kv, client->session);
+
+	testfs_end_read(fs);
+	return ino;
+}
+
+static void only_an_exclusive_request_recalls_the_sharers(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs), b = join(fs), c = join(fs);
+	const struct lock shared = {.last = LOCKTABLE_END};
+	const uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(lock(fs, &a, ino, 0, shared), RFS_ERR_OK);
+	assert_int_equal(share(fs, &a, ino), RFS_ERR_OK);
+	assert_int_equal(share(fs, &b, ino), RFS_ERR_OK);
+	assert_int_equal(lock(fs, &c, ino, 0, shared), RFS_ERR_OK);
+	assert_int_equal(lock(fs, &c, ino, COMMAND_LOCK_RELEASE, whole),
+			 RFS_ERR_OK);
+	assert_int_equal(recalled(fs, &a), 0);
+
+	assert_int_equal(lock(fs, &c, ino, 0, whole), RFS_ERR_BUSY);
+	assert_true(recalled(fs, &a) == ino && recalled(fs, &b) == ino);
+	assert_int_equal(reset(fs, &a, ino, 0, NULL), RFS_ERR_OK);
+	assert_int_equal(recalled(fs, &a), 0);
+	assert_int_equal(share(fs, &a, ino), RFS_ERR_LOCKED);
+	assert_int_equal(lock(fs, &c, ino, 0, whole), RFS_ERR_BUSY);
+	assert_int_equal(reset(fs, &b, ino, 0, &shared), RFS_ERR_OK);
+	assert_int_equal(lock(fs, &c, ino, 0, whole), RFS_ERR_LOCKED);
+}
+
+static void nobody_has_more_than_shared_locks_beside_a_sharer(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs), b = join(fs);
+	const uint64_t ino = make_file(fs, "f");
+
+	assert_int_equal(lock(fs, &a, ino, 0, bytes(3, 3)), RFS_ERR_OK);
+	assert_int_equal(share(fs, &b, ino), RFS_ERR_LOCKED);
+	assert_int_equal(reset(fs, &a, ino, 0, NULL), RFS_ERR_OK);
+	assert_int_equal(share(fs, &a, ino), RFS_ERR_OK);
+	assert_int_equal(share(fs, &b, ino), RFS_ERR_OK);
+	assert_int_equal(reset(fs, &a, ino, 0, &whole), RFS_ERR_LOCKED);
+	assert_int_equal(reset(fs, &a, ino, COMMAND_LOCK_BORROWS, NULL),
+			 RFS_ERR_OK);
+	assert_int_equal(fs->result.value, 0);
+	assert_int_equal(
+		ask(fs, &a,
+		    (struct command){.op = COMMAND_LOCK_BORROW, .ino = ino}),
+		RFS_ERR_LOCKED);
+	assert_int_equal(share(fs, &a, INODE_ROOT), RFS_ERR_ISDIR);
+}
+
+static void a_file_has_a_limited_number_of_sharers(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t ino = make_file(fs, "f");
+	struct client first = join(fs), other;
+
+	assert_int_equal(share(fs, &first, ino), RFS_ERR_OK);
+	for (uint32_t i = 1; i <= LOCKS_SHARERS_MAX; i++) {
+		other = join(fs);
+		assert_int_equal(share(fs, &other, ino),
+				 i < LOCKS_SHARERS_MAX ? RFS_ERR_OK
+						       : RFS_ERR_LOCKED);
+	}
+	assert_int_equal(lock(fs, &other, ino, 0, whole), RFS_ERR_BUSY);
+	assert_int_equal(testfs_remove(fs, COMMAND_UNLINK, INODE_ROOT, "f"),
+			 RFS_ERR_OK);
+	assert_int_equal(recalled(fs, &first), 0);
+}
+
 static void a_session_that_ends_gives_up_its_locks(void **state)
 {
 	struct testfs *fs = *state;
@@ -463,6 +545,9 @@ int main(void)
 		TEST(a_waiting_request_can_be_taken_back),
 		TEST(a_circle_of_waiting_sessions_is_refused),
 		TEST(a_borrowed_table_is_asked_back),
+		TEST(only_an_exclusive_request_recalls_the_sharers),
+		TEST(nobody_has_more_than_shared_locks_beside_a_sharer),
+		TEST(a_file_has_a_limited_number_of_sharers),
 		TEST(a_session_that_ends_gives_up_its_locks),
 		TEST(a_removed_file_leaves_no_record),
 		TEST(a_file_without_locks_can_be_unlocked),
