@@ -174,6 +174,11 @@ enum rfs_err mount_check_read(fuse_req_t req, struct raftfs *fs, uint64_t ino,
 void mount_close(struct mount *mount, struct raftfs *fs, uint64_t ino,
 		 uint64_t handle)
 {
+	const struct mountstate_open *open = opens_find(handle);
+
+	/* Another host may ask for the file while its data is committed. */
+	if (open != NULL)
+		programs_end(&mount->programs, ino, open->program_use);
 	files_close_handle(&mount->files, fs, handle);
 	regions_closed(&mount->locks, ino);
 }
@@ -336,6 +341,7 @@ void mount_destroy(void *userdata)
 	page_cache_stop(&mount->pages);
 	atime_stop(&mount->atime);
 	flock_mirrors_stop(&mount->mirrors);
+	programs_stop(&mount->programs);
 	dir_flocks_stop(&mount->dir_flocks);
 	locks_stop(&mount->locks);
 	gate_fini(&mount->leases);

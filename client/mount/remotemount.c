@@ -107,7 +107,7 @@ enum rfs_err remotemount_open(struct mount *mount, struct raftfs *fs,
 		wanted |= R_OK;
 	if ((flags & O_ACCMODE) != O_RDONLY || (flags & O_TRUNC))
 		wanted |= W_OK;
-	if (flags & REMOTEMOUNT_OPEN_FOR_EXEC)
+	if (flags & PROGRAM_OPEN_FOR_EXEC)
 		wanted = X_OK;
 	if (cache_allows(&mount->cache, fs, ino, wanted, version))
 		return RFS_ERR_OK;

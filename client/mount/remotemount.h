@@ -12,9 +12,6 @@
 
 #include "client/mount/mount.h"
 
-/* The flag that the kernel adds to an OPEN for execve(2). */
-#define REMOTEMOUNT_OPEN_FOR_EXEC 0x20
-
 /* Call once connected. Sets mount->remote and mount->anonymous. An error means
  * that the client's directory cannot be used: see raftfs_reason(). */
 RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);

@@ -21,13 +21,13 @@ SIMULATED = {
     # No mapped change stays behind.
     'heir-unwritten': (LOCKFILE, 'then(file, end_doubt); if (file->unwritten)', 'then(file, end_doubt); if (false)'),
     # F51
-    'unlock-unsent': (LOCKFILE, '|| file->request->sends_first', ''),
+    'unlock-unsent': (LOCKFILE, 'sends = file->request->sends_first;', 'sends = false;'),
 }
 
 CLUSTER = {
     'claim-touched': (CLAIMS, '&& claim.taken.count > 0', '&& false'),
     'claim-lists-heir': (CLAIMS, 'table->locks[i].session != claim->heir &&', ''),
-    'claim-lent': (LOCKS, '|| lock_claims_exist(a->kv, ino))', ')'),
+    'claim-lent': (LOCKS, 'sharer_count > 0 || lock_claims_exist(a->kv, ino))', 'sharer_count > 0)'),
     'claim-lent-by-reset': (LOCKS, '&& !lock_claims_exist(a->kv, a->command->ino)', ''),
     'claim-overflows': (CLAIMS, 'if (taken->count == LOCK_CLAIMS_LOCKS_MAX) return false;',
                         'if (taken->count == LOCK_CLAIMS_LOCKS_MAX) return true;'),

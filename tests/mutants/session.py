@@ -69,7 +69,8 @@ MUTANTS = {
     'lockfile-withdraw': (LOCKFILE, 'request->ended && request->ticket != 0 ?', 'false ?'),
     'lockfile-undo': (LOCKFILE, 'file->call.value == 0) return undo(file);',
                       'file->call.value == 0) return err;'),
-    'lockfile-write-release': (LOCKFILE, 'else if (file->mode == LOCKFILE_CLUSTER) write_out(file);', ''),
+    'lockfile-write-release': (LOCKFILE, 'file->unwritten = true; else write_out(file);',
+                               'file->unwritten = true; else if (sends) write_out(file);'),
     'lockfile-write-return': (LOCKFILE, 'then(file, send_table); if (file->unwritten)',
                               'then(file, send_table); if (false)'),
 }

@@ -126,6 +126,10 @@ struct node;
 	X(HEIRS_ABANDONED, "sessions abandoned with reclaimed locks", false)   \
 	X(UNLOCKS_WAITED, "unlocks that waited for unsent changes", false)     \
 	X(LOCK_STOPS, "mounts stopped by a lost lock", false)                  \
+	X(SHARED_GRANTS, "locks granted under a shared delegation", false) \
+	X(SHARES_RECALLED, "shared lock delegations recalled", false) \
+	X(PROGRAMS_REFUSED, "opens refused for a program's lock", false) \
+	X(PROGRAMS_BROKEN, "program locks of silent mounts broken", false) \
 	DELEG_COVERAGE_MAP(X)                                                  \
 	LEASE_COVERAGE_MAP(X)                                                  \
 	X(OWNER_TAKES, "directories taken by an owner", false)                 \

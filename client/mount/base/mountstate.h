@@ -113,7 +113,9 @@ struct mountstate_open {
 	/* For a directory: the process that opened it. The value may be wrong
 	 * if an earlier release has served the open. */
 	int32_t dir_opener;
-	uint32_t unused[3];
+	/* For a file: its enum program_use (core/program_lock.h). */
+	uint32_t program_use;
+	uint32_t unused[2];
 	/* How many losses of written data the mount had counted when the field
 	 * `stop` was last updated. It is a copy of loss_cursor.count. */
 	_Atomic uint64_t loss_count;

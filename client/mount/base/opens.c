@@ -29,6 +29,7 @@ uint64_t opens_add(const struct mountstate_open *open)
 	record->dir_opener = open->dir_opener;
 	record->is_dir = open->is_dir;
 	record->is_direct = open->is_direct;
+	record->program_use = open->program_use;
 	record->opened_by = open->opened_by;
 	record->handle =
 		++mountstate->head.serial * MOUNTSTATE_OPENS_MAX + index;

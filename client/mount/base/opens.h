@@ -9,8 +9,8 @@
 #include "client/mount/base/mountstate.h"
 
 /* Adds a record, and returns its handle; 0 if there is no room. Only the fields
- * object, ino, flags, opener, dir_opener, opened_by and is_dir of *open are
- * used. */
+ * object, ino, flags, opener, dir_opener, opened_by, program_use, is_direct and
+ * is_dir of *open are used. */
 uint64_t opens_add(const struct mountstate_open *open);
 void opens_remove(uint64_t handle);
 

@@ -114,8 +114,9 @@ struct inodes_pages {
 	/* The kernel got its pages and size from an earlier process of the
 	 * mount. */
 	bool is_inherited;
-	bool has_set_gid; /* in the latest reply */
-	bool is_appended; /* a buffered append is likely to come */
+	bool has_set_gid;   /* in the latest reply */
+	bool is_executable; /* in the latest reply */
+	bool is_appended;   /* a buffered append is likely to come */
 };
 
 struct inodes_place {

@@ -133,6 +133,7 @@ static void note_access(struct inodes_pages *known,
 		known->has_new_access = false;
 	known->told_access = access;
 	known->has_set_gid = attr->mode & S_ISGID;
+	known->is_executable = attr->mode & (S_IXUSR | S_IXGRP | S_IXOTH);
 }
 
 /* The kernel checks permissions with the last reply that it has taken, and a
@@ -713,6 +714,7 @@ struct page_cache_belief page_cache_belief(struct page_cache *pages,
 		.size = known.is_inherited ? MAX(known.size, known.earlier_size)
 					   : known.size,
 		.has_set_gid = known.has_set_gid || known.is_inherited,
+		.is_executable = known.is_executable,
 	};
 }
 

@@ -245,6 +245,7 @@ RFS_MUST_USE bool page_cache_write_back(struct page_cache *pages, uint64_t ino,
 struct page_cache_belief {
 	uint64_t size;
 	bool has_set_gid;
+	bool is_executable;
 };
 struct page_cache_belief page_cache_belief(struct page_cache *pages,
 					   uint64_t ino);

@@ -33,6 +33,12 @@ struct lock walindex_connection_lock(enum walindex_kind kind)
 			     .exclusive = true};
 }
 
+bool walindex_is_transaction_lock(const struct lock *lock)
+{
+	return walindex_kind_of(lock) == WALINDEX_SQLITE &&
+	       lock->last < kinds[WALINDEX_SQLITE].open_byte;
+}
+
 bool walindex_is_magic(enum walindex_kind kind, uint32_t first_bytes)
 {
 	return first_bytes == kinds[kind].magic ||

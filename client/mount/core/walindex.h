@@ -32,6 +32,10 @@ enum walindex_kind walindex_kind_of(const struct lock *lock);
  * such a database holds. */
 struct lock walindex_connection_lock(enum walindex_kind kind);
 
+/* Returns true for a lock that SQLite takes on its index for one transaction or
+ * checkpoint. */
+bool walindex_is_transaction_lock(const struct lock *lock);
+
 /* Does an index of this kind begin with these four bytes? */
 bool walindex_is_magic(enum walindex_kind kind, uint32_t first_bytes);
 

@@ -648,6 +648,12 @@ bool deleg_has_changed(struct deleg_state *deleg, uint64_t ino)
 	return has;
 }
 
+bool deleg_is_unsent(struct deleg_state *deleg, uint64_t ino)
+{
+	return deleg->is_enabled && deleg_has(deleg, ino) &&
+	       is_behind(deleg, ino);
+}
+
 bool deleg_permits(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		   uint32_t wanted, enum rfs_err *err)
 {

@@ -124,6 +124,10 @@ bool deleg_knows(struct deleg_state *deleg, uint64_t ino);
 /* Has the present delegation changed or removed this file? */
 bool deleg_has_changed(struct deleg_state *deleg, uint64_t ino);
 
+/* Returns true if the mount's copy has the file's content, and the cluster
+ * lacks some of its changes. The cluster may not even have the file. */
+bool deleg_is_unsent(struct deleg_state *deleg, uint64_t ino);
+
 /* Waits until all delegated changes are committed. Returns TIMEDOUT, or
  * HOLD_LOST if changes are lost. */
 RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg,

@@ -23,18 +23,21 @@
 #define SWEEP_NS  NS_PER_SEC
 #define RECALL_NS NS_PER_SEC /* then the listener asks for events again */
 /* A close waits for its release, but occupies a worker: not for ever. */
-#define CLOSE_NS (5 * NS_PER_SEC)
+#define CLOSE_NS   (5 * NS_PER_SEC)
+#define LOCK_KINDS (LOCK_FILE + 1u)
 
 /* An owner that has asked for locks of a file, and through which open file. The
  * kernel does not say whether an owner is a process or an open file
  * description. A process flushes before the file is released; other owners end
  * with it. */
 struct locker {
-	struct locker *prev, *next;
-	uint64_t owner;
+	struct table_link link;
+	uint64_t owner; /* a hash by the kernel, or a process id */
 	struct saved_owner saved;
 	enum lock_kind kind;
 	bool was_granted;
+	/* For update_holders(): one of its exclusive locks, or NULL. */
+	const struct lock *exclusive;
 	struct holder *holder; /* while it has an exclusive lock */
 };
 
@@ -61,7 +64,7 @@ struct locks_wait {
 struct locks_entry {
 	struct table_link link;
 	struct locks *locks;
-	struct locker *lockers;
+	struct table lockers[LOCK_KINDS];  /* by kind, and then by owner */
 	struct lockfile_request *incoming; /* oldest first */
 	bool taken;			   /* a thread works on `file` */
 	bool has_left_attempt; /* of a request in incoming: see drive() */
@@ -139,6 +142,21 @@ static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 	return entry;
 }
 
+/* Returns the file's first locker if `locker` is NULL, and NULL after the last.
+ */
+static struct locker *next_locker(const struct locks_entry *entry,
+				  const struct locker *locker)
+{
+	unsigned int kind = locker != NULL ? locker->kind : 0;
+	struct locker *next =
+		locker != NULL ? table_next(&entry->lockers[kind], locker)
+			       : table_first(&entry->lockers[kind]);
+
+	while (next == NULL && ++kind < LOCK_KINDS)
+		next = table_first(&entry->lockers[kind]);
+	return next;
+}
+
 static void release_holder(const struct locks *locks, struct locker *locker)
 {
 	if (locker->holder != NULL)
@@ -158,8 +176,13 @@ static void remove_entry(struct locks_entry *entry)
 
 	table_remove(&locks->entries, entry);
 	locks->count--;
-	while (entry->lockers != NULL)
-		free_locker(locks, DL_SHIFT(entry->lockers));
+	for (unsigned int kind = 0; kind < LOCK_KINDS; kind++) {
+		struct locker *locker;
+
+		while ((locker = table_shift(&entry->lockers[kind])) != NULL)
+			free_locker(locks, locker);
+		table_fini(&entry->lockers[kind]);
+	}
 	if (entry->file.fence != 0)
 		(void)!session_fence_file(locks->fs, entry->file.ino, 0);
 	saved_locks_drop(&entry->saved);
@@ -216,12 +239,7 @@ static void put_down(struct locks_entry *entry)
 static struct locker *find_locker(const struct locks_entry *entry,
 				  const struct lock *lock)
 {
-	struct locker *locker;
-
-	DL_FOREACH (entry->lockers, locker)
-		if (locker->owner == lock->owner && locker->kind == lock->kind)
-			break;
-	return locker;
+	return table_find(&entry->lockers[lock->kind], lock->owner);
 }
 
 /* The latest handle counts: the kernel reuses the id of an owner before the
@@ -236,7 +254,8 @@ static struct locker *add_locker(struct locks_entry *entry,
 		CHECK(locker != NULL);
 		locker->owner = lock->owner;
 		locker->kind = lock->kind;
-		DL_APPEND(entry->lockers, locker);
+		CHECK(table_add(&entry->lockers[lock->kind], locker,
+				&locker->link, &locker->owner));
 	}
 	locker->saved.handle = handle;
 	return locker;
@@ -255,37 +274,56 @@ static const struct saved_owner *owner_of(void *entry, const struct lock *lock)
 }
 
 /* LMDB writes under a shared lock that keeps all other mounts out. */
+static bool counts_as_exclusive(const struct lock *lock)
+{
+	return lock->exclusive || walindex_kind_of(lock) == WALINDEX_LMDB;
+}
+
+/* `lock` is one of the locker's exclusive locks, or NULL if it has none. */
+static void update_holder(struct locks_entry *entry, struct locker *locker,
+			  const struct lock *lock)
+{
+	const struct locks_holders *holders = &entry->locks->holders;
+	const uint64_t session = lockfile_session(&entry->file);
+
+	if (lock == NULL)
+		release_holder(entry->locks, locker);
+	else if (locker->holder == NULL && session != 0)
+		locker->holder = holders->add(holders->ctx, lock,
+					      locker->saved.handle, session);
+}
+
+static void update_holders(struct locks_entry *entry)
+{
+	const struct locktable *table = &entry->file.table;
+	struct locker *locker;
+
+	for (size_t i = 0; i < table->count; i++) {
+		const struct lock *lock = &table->locks[i];
+
+		locker = counts_as_exclusive(lock) ? find_locker(entry, lock)
+						   : NULL;
+		if (locker != NULL && locker->exclusive == NULL)
+			locker->exclusive = lock;
+	}
+	for (locker = next_locker(entry, NULL); locker != NULL;
+	     locker = next_locker(entry, locker)) {
+		update_holder(entry, locker, locker->exclusive);
+		locker->exclusive = NULL;
+	}
+}
+
 static const struct lock *find_exclusive(const struct locktable *table,
 					 const struct locker *locker)
 {
 	for (size_t i = 0; i < table->count; i++) {
 		const struct lock *lock = &table->locks[i];
 
-		if ((lock->exclusive ||
-		     walindex_kind_of(lock) == WALINDEX_LMDB) &&
-		    lock->owner == locker->owner && lock->kind == locker->kind)
+		if (lock->owner == locker->owner &&
+		    lock->kind == locker->kind && counts_as_exclusive(lock))
 			return lock;
 	}
 	return NULL;
-}
-
-static void update_holders(struct locks_entry *entry)
-{
-	const struct locks_holders *holders = &entry->locks->holders;
-	const struct lockfile *file = &entry->file;
-	const uint64_t session = lockfile_session(file);
-	struct locker *locker;
-
-	DL_FOREACH (entry->lockers, locker) {
-		const struct lock *lock = find_exclusive(&file->table, locker);
-
-		if (lock == NULL)
-			release_holder(entry->locks, locker);
-		else if (locker->holder == NULL && session != 0)
-			locker->holder =
-				holders->add(holders->ctx, lock,
-					     locker->saved.handle, session);
-	}
 }
 
 /* By the thread that has taken the entry, before a program hears of a change.
@@ -299,6 +337,19 @@ static void save(struct locks_entry *entry)
 			  lockfile_successor(&entry->file, &copy), owner_of,
 			  entry);
 	lockfile_fini(&copy);
+}
+
+/* Like save(), if only the locks of changed->owner have changed since. */
+static void save_owner(struct locks_entry *entry, const struct lock *changed)
+{
+	struct locker *locker = find_locker(entry, changed);
+
+	if (!saved_locks_write_one(&entry->saved, &entry->file, changed,
+				   locker != NULL ? &locker->saved : NULL))
+		save(entry);
+	else if (locker != NULL)
+		update_holder(entry, locker,
+			      find_exclusive(&entry->file.table, locker));
 }
 
 static bool may_have_ranges(struct locks *locks, const struct lock *lock)
@@ -396,14 +447,17 @@ static void end_granting(struct locks_entry *entry)
 		pthread_cond_broadcast(&entry->locks->served);
 }
 
-/* Under locks->lock, when the request has ended. */
-static void record(struct request *request)
+/* Under locks->lock, when the request has ended. A quick request is the only
+ * one of its round. */
+static void record(struct request *request, bool is_quick)
 {
 	if (is_granted(request))
 		record_grant(request);
 	else
 		end_age_if_free(request);
-	if (request->base.op != LOCKFILE_TEST)
+	if (request->base.op != LOCKFILE_TEST && is_quick)
+		save_owner(request->entry, &request->base.lock);
+	else if (request->base.op != LOCKFILE_TEST)
 		save(request->entry);
 	end_granting(request->entry);
 	if (request->served != NULL) {
@@ -440,7 +494,7 @@ static void finish(struct request *request, uint64_t ino)
 	pthread_mutex_lock(&request->locks->lock);
 	if (!lockfile_claim(&request->base))
 		request->req = NULL;
-	record(request);
+	record(request, false);
 	pthread_mutex_unlock(&request->locks->lock);
 	answer(request, ino);
 }
@@ -810,7 +864,7 @@ static bool submit(struct request *request)
 		entry->is_in_round = false;
 	}
 	if (ended) {
-		record(request);
+		record(request, true);
 	} else {
 		if (is_quick)
 			end_granting(entry);
@@ -854,15 +908,15 @@ static struct locker *take_closing(struct locks_entry *entry,
 				   const struct fuse_file_info *fi,
 				   bool is_last)
 {
-	struct locker *locker;
+	const struct lock ranges = {.owner = fi->lock_owner,
+				    .kind = LOCK_RANGE};
+	struct locker *locker = is_last ? next_locker(entry, NULL)
+					: find_locker(entry, &ranges);
 
-	DL_FOREACH (entry->lockers, locker)
-		if (is_last ? locker->saved.handle == fi->fh
-			    : locker->owner == fi->lock_owner &&
-				      locker->kind == LOCK_RANGE) {
-			DL_DELETE(entry->lockers, locker);
-			break;
-		}
+	while (is_last && locker != NULL && locker->saved.handle != fi->fh)
+		locker = next_locker(entry, locker);
+	if (locker != NULL)
+		table_remove(&entry->lockers[locker->kind], locker);
 	return locker;
 }
 
@@ -960,7 +1014,7 @@ void locks_release(struct locks *locks, uint64_t ino, const struct lock *lock)
 	struct locker *locker = entry != NULL ? find_locker(entry, lock) : NULL;
 
 	if (locker != NULL) {
-		DL_DELETE(entry->lockers, locker);
+		table_remove(&entry->lockers[locker->kind], locker);
 		if (locker->was_granted)
 			end_owner(entry, locker, false, sends_first);
 		free_locker(locks, locker);
@@ -1051,7 +1105,8 @@ static void move_holders(struct locks_entry *entry, uint64_t session)
 	const struct locks_holders *holders = &entry->locks->holders;
 	struct locker *locker;
 
-	DL_FOREACH (entry->lockers, locker) {
+	for (locker = next_locker(entry, NULL); locker != NULL;
+	     locker = next_locker(entry, locker)) {
 		if (locker->holder == NULL)
 			continue;
 		const struct lock lock = {
@@ -1078,7 +1133,8 @@ void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
 		session_move_fence(locks->fs, ino, session);
 		move_holders(entry, session);
 	} else if (entry != NULL && outcome == LOCKS_LOST) {
-		DL_FOREACH (entry->lockers, locker)
+		for (locker = next_locker(entry, NULL); locker != NULL;
+		     locker = next_locker(entry, locker))
 			if (locker->holder != NULL)
 				locks->holders.lose(locks->holders.ctx,
 						    locker->holder);

@@ -14,6 +14,16 @@ static void give_all(struct mountstate_lock *record)
 	}
 }
 
+static void set_owner(struct mountstate_lock *record,
+		      const struct saved_owner *owner)
+{
+	mountstate->lockers[record - mountstate->locks] =
+		(struct mountstate_locker){(uint32_t)record->generation,
+					   owner->uid, owner->since_sec};
+	record->handle = owner->handle;
+}
+
+/* The record is valid from the store of its inode on. */
 static void add(struct saved_locks *saved, uint64_t generation,
 		const struct lock *lock, const struct saved_owner *owner)
 {
@@ -22,12 +32,9 @@ static void add(struct saved_locks *saved, uint64_t generation,
 
 	if (record == NULL)
 		return;
-	mountstate->lockers[record - mountstate->locks] =
-		(struct mountstate_locker){(uint32_t)generation, owner->uid,
-					   owner->since_sec};
 	record->next = saved->locks;
 	record->generation = generation;
-	record->handle = owner->handle;
+	set_owner(record, owner);
 	record->owner = lock->owner;
 	record->first = lock->first;
 	record->last = lock->last;
@@ -36,6 +43,14 @@ static void add(struct saved_locks *saved, uint64_t generation,
 	record->is_exclusive = lock->exclusive;
 	record->ino = saved->file->ino;
 	saved->locks = record;
+}
+
+static void write_head(struct saved_locks *saved, const struct lockfile *file)
+{
+	saved->file->session = lockfile_session(file);
+	saved->file->mode = (uint8_t)lockfile_saved_mode(file);
+	saved->file->is_unwritten = file->unwritten;
+	saved->file->ino = file->ino;
 }
 
 void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
@@ -49,18 +64,96 @@ void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
 		return;
 	const uint64_t generation = ++mountstate->head.serial;
 
-	saved->file->session = lockfile_session(file);
-	saved->file->mode = saved->file->session == file->session
-				    ? (uint8_t)file->mode
-				    : LOCKFILE_CLUSTER;
-	saved->file->is_unwritten = file->unwritten;
-	saved->file->ino = file->ino;
+	write_head(saved, file);
 	saved->locks = NULL;
 	for (size_t i = 0; i < file->table.count; i++)
 		add(saved, generation, &file->table.locks[i],
 		    owner_of(ctx, &file->table.locks[i]));
 	saved->file->generation = generation;
 	give_all(old);
+}
+
+/* The most locks of one owner that saved_locks_write_one() compares. */
+#define OWN_MAX 8u
+
+/* How one owner's locks differ from its records. */
+struct difference {
+	const struct lock *added[OWN_MAX];
+	size_t added_count;
+	struct mountstate_lock *kept[OWN_MAX];
+	size_t kept_count;
+	struct mountstate_lock **removed; /* the link to that record, or NULL */
+};
+
+/* Takes the record's lock out of diff->added. Returns false if it is not there.
+ */
+static bool keep(struct difference *diff, struct mountstate_lock *record)
+{
+	for (size_t i = 0; i < diff->added_count; i++) {
+		const struct lock *lock = diff->added[i];
+
+		if (lock->first != record->first ||
+		    lock->last != record->last ||
+		    lock->exclusive != record->is_exclusive ||
+		    lock->pid != record->pid)
+			continue;
+		diff->added[i] = diff->added[--diff->added_count];
+		diff->kept[diff->kept_count++] = record;
+		return true;
+	}
+	return false;
+}
+
+/* Returns true if one lock at most was added or removed. */
+static bool compare(struct saved_locks *saved, const struct locktable *table,
+		    const struct lock *changed, struct difference *diff)
+{
+	for (size_t i = 0; i < table->count; i++) {
+		const struct lock *lock = &table->locks[i];
+
+		if (lock->owner != changed->owner ||
+		    lock->kind != changed->kind)
+			continue;
+		if (diff->added_count == OWN_MAX)
+			return false;
+		diff->added[diff->added_count++] = lock;
+	}
+	for (struct mountstate_lock **link = &saved->locks; *link != NULL;
+	     link = &(*link)->next) {
+		if ((*link)->owner != changed->owner ||
+		    (*link)->kind != changed->kind || keep(diff, *link))
+			continue;
+		if (diff->removed != NULL)
+			return false;
+		diff->removed = link;
+	}
+	return diff->added_count + (diff->removed != NULL) <= 1;
+}
+
+bool saved_locks_write_one(struct saved_locks *saved,
+			   const struct lockfile *file,
+			   const struct lock *changed,
+			   const struct saved_owner *owner)
+{
+	const struct locktable none = {.count = 0};
+	struct difference diff = {.removed = NULL};
+
+	if (saved->file == NULL ||
+	    !compare(saved, owner != NULL ? &file->table : &none, changed,
+		     &diff))
+		return false;
+	write_head(saved, file);
+	for (size_t i = 0; i < diff.kept_count; i++)
+		set_owner(diff.kept[i], owner);
+	if (diff.removed != NULL) {
+		struct mountstate_lock *record = *diff.removed;
+
+		*diff.removed = record->next;
+		mountstate_give(MOUNTSTATE_LOCK, record);
+	} else if (diff.added_count > 0) {
+		add(saved, saved->file->generation, diff.added[0], owner);
+	}
+	return true;
 }
 
 void saved_locks_drop(struct saved_locks *saved)

@@ -1,9 +1,10 @@
 /* Keeps a copy of one file's locks in shared memory that survives a crash of
  * the mount (rule P4, MOUNT.md).
  *
- * Each change writes all locks anew, marked with a new generation number. Then
- * it stores that number in the file's record. So a crash leaves either the old
- * set of locks or the new one.
+ * A crash leaves either the old set of locks or the new one. A change that adds
+ * or removes one lock does so by one store. Any other change writes all locks
+ * anew, marked with a new generation number. Then it stores that number in the
+ * file's record.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LOCK_SAVED_LOCKS_H
 #define RAFTFS_CLIENT_MOUNT_LOCK_SAVED_LOCKS_H
@@ -33,6 +34,16 @@ typedef const struct saved_owner *saved_locks_owner(void *ctx,
 
 void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
 		       saved_locks_owner *owner_of, void *ctx);
+
+/* Like saved_locks_write(), if only the locks of changed->owner and
+ * changed->kind differ from the saved ones. `owner` is as the result of a
+ * saved_locks_owner. Returns false, and saves nothing, if that owner has not
+ * simply gained or lost one lock at most. */
+RFS_MUST_USE bool saved_locks_write_one(struct saved_locks *saved,
+					const struct lockfile *file,
+					const struct lock *changed,
+					const struct saved_owner *owner);
+
 void saved_locks_drop(struct saved_locks *saved);
 
 /* Fills *table with the locks that were saved last. The caller frees the

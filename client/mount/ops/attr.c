@@ -227,6 +227,25 @@ static bool skip_for_kubelet(fuse_req_t req, uint64_t ino,
 	return true;
 }
 
+/* truncate(2) writes to the file without opening it. */
+static void serve_setattr(fuse_req_t req, struct change *change)
+{
+	struct mount *mount = mount_of(req);
+	const uint64_t ino = change->command.ino;
+	const enum program_use use =
+		change->fi == NULL &&
+				(change->command.set_mask & RAFTFS_SET_SIZE)
+			? lockops_use_of(mount, ino, O_WRONLY)
+			: PROGRAM_UNUSED;
+
+	if (!lockops_begin_use(req, ino, use)) {
+		fuse_reply_err(req, ETXTBSY);
+		return;
+	}
+	changes_serve(req, change);
+	programs_end(&mount->programs, ino, use);
+}
+
 void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 		  struct fuse_file_info *fi)
 {
@@ -251,7 +270,7 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 	    ((set.set & RAFTFS_SET_MTIME) && !units_hold_timespec(st->st_mtim)))
 		fuse_reply_err(req, EOVERFLOW);
 	else if (!skip_for_kubelet(req, ino, &set))
-		changes_serve(req, &change);
+		serve_setattr(req, &change);
 }
 
 void attr_statfs(fuse_req_t req, fuse_ino_t ino)

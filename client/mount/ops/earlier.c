@@ -122,7 +122,7 @@ enum rfs_err earlier_check_open(struct raftfs *fs, uint64_t ino, int flags)
 {
 	size_t bytes;
 
-	if (!pastino_is(ino) || !(flags & REMOTEMOUNT_OPEN_FOR_EXEC))
+	if (!pastino_is(ino) || !(flags & PROGRAM_OPEN_FOR_EXEC))
 		return RFS_ERR_OK;
 	const enum rfs_err err =
 		raftfs_getxattr(fs, ino, CAPABILITY, NULL, 0, &bytes);

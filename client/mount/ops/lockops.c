@@ -9,6 +9,11 @@
 #include "client/mount/ops/commit.h"
 #include "common/check.h"
 #include "common/pastino.h"
+#include "common/treehash.h"
+
+/* With more open files, checking each costs as much as reading a process's
+ * mappings. */
+#define OPEN_FILES_MAX 512u
 
 /* --- pages --- */
 
@@ -124,6 +129,32 @@ static void refresh_mapping(void *ctx, struct caller_mapping mapping)
 		refresh_file(grant, mapping.ino);
 }
 
+/* Returns true if no open file beside `ino` has a change that the kernel has
+ * not seen (M1). A file that is not open is not mapped. */
+static bool others_are_current(struct mount *mount, uint64_t ino)
+{
+	struct nodepages_stripe *stripe;
+	struct files_seen *seen;
+
+	if (mount->files.count > OPEN_FILES_MAX)
+		return false;
+	const size_t count = files_seen(&mount->files, &seen);
+	bool are_current = count == 1 && seen[0].ino == ino;
+
+	if (count > 1 && nodepages_begin(&mount->cache.pages, &stripe)) {
+		are_current = true;
+		for (size_t i = 0; i < count && are_current; i++)
+			are_current =
+				seen[i].ino == ino ||
+				nodepages_same(stripe,
+					       treehash_inode(seen[i].ino),
+					       seen[i].index);
+		nodepages_end(stripe, are_current);
+	}
+	free(seen);
+	return are_current;
+}
+
 /* A mapping asks for nothing before it is read, so old pages must be gone when
  * the program has the lock (F21). */
 static void reply_granted(fuse_req_t req, uint64_t ino, pid_t newcomer)
@@ -133,8 +164,9 @@ static void reply_granted(fuse_req_t req, uint64_t ino, pid_t newcomer)
 	CHECK(grant != NULL);
 	*grant = (struct grant){.req = req, .ino = ino, .user_count = 1};
 	refresh_file(grant, ino);
-	visit_mappings(fuse_req_userdata(req), newcomer, refresh_mapping,
-		       grant);
+	if (newcomer != 0 && !others_are_current(fuse_req_userdata(req), ino))
+		visit_mappings(fuse_req_userdata(req), newcomer,
+			       refresh_mapping, grant);
 	release_grant(grant);
 }
 
@@ -172,6 +204,31 @@ void lockops_init(struct mount *mount)
 	mount->locks.reply_granted = reply_granted;
 	dir_flocks_init(&mount->dir_flocks, &mount->locks);
 	flock_mirrors_init(&mount->mirrors, mount->fs, &mount->inodes);
+	programs_init(&mount->programs, mount->fs, &mount->recalls);
+}
+
+/* --- running programs --- */
+
+enum program_use lockops_use_of(struct mount *mount, uint64_t ino, int flags)
+{
+	const bool only_reads =
+		(flags & O_ACCMODE) == O_RDONLY && !(flags & O_TRUNC);
+
+	return program_use_of(
+		ino, flags,
+		!only_reads &&
+			page_cache_belief(&mount->pages, ino).is_executable);
+}
+
+bool lockops_begin_use(fuse_req_t req, uint64_t ino, enum program_use use)
+{
+	if (use == PROGRAM_UNUSED)
+		return true;
+	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
+
+	return programs_begin(&mount->programs, &fs, ino, use,
+			      deleg_is_unsent(&mount->deleg, ino));
 }
 
 /* --- requests --- */
@@ -208,7 +265,7 @@ void lockops_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 }
 
 static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
-		   const struct lockfile_request *asked)
+		   struct lockfile_request asked)
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs fs = mount_fs(req);
@@ -220,17 +277,21 @@ static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
 		return;
 	}
 	/* The next owner of the lock, on any node, sees what write(2) wrote. */
-	enum rfs_err err = asked->lock.exclusive
+	enum rfs_err err = asked.lock.exclusive
 				   ? RFS_ERR_OK
 				   : files_show(&mount->files, &fs, ino);
+	const bool may_yield = err == RFS_ERR_OK && !asked.lock.exclusive &&
+			       locks_session(&mount->locks, ino) != 0;
 
-	if (err == RFS_ERR_OK && !asked->lock.exclusive &&
-	    locks_session(&mount->locks, ino) != 0)
+	/* The lock table knows whether SQLite's commit may wait (F51). */
+	if (may_yield && walindex_is_transaction_lock(&asked.lock))
+		asked.sends_first = has_unsent(mount);
+	else if (may_yield)
 		err = commit_before_unlock(mount, &fs);
 	if (err != RFS_ERR_OK)
 		mount_reply(req, "lock", ino, err);
 	else
-		locks_ask(&mount->locks, req, ino, handle, asked);
+		locks_ask(&mount->locks, req, ino, handle, &asked);
 }
 
 void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
@@ -249,7 +310,7 @@ void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 	if (handle != NULL && lock->l_type == F_RDLCK &&
 	    walindex_kind_of(&asked.lock) != WALINDEX_NONE)
 		handle->file->cache.saved->is_index = true;
-	change(req, ino, fi->fh, &asked);
+	change(req, ino, fi->fh, asked);
 }
 
 void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
@@ -267,5 +328,5 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		.blocks = !releases && !(operation & LOCK_NB),
 	};
 
-	change(req, ino, fi->fh, &asked);
+	change(req, ino, fi->fh, asked);
 }

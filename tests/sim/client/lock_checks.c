@@ -8,6 +8,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/session/expired.h"
 #include "storaged/core/session/locks.h"
+#include "storaged/core/session/program_locks.h"
 
 /* Read the committed state. False: no node has it now. */
 static bool begin_read(struct world *world, uint32_t *node, struct kv *kv)
@@ -389,7 +390,9 @@ static void check_nothing_left(const struct lock_checks *checks, uint32_t node,
 				      checks->sessions[i]);
 	for (uint32_t file = 0; file < LOCK_FILES; file++) {
 		if (locks_load(kv, checks->inos[file], &record) != RFS_ERR_OK ||
-		    record.borrower != 0 || record.table.count > 0)
+		    record.borrower != 0 || record.sharer_count > 0 ||
+		    record.table.count > 0 ||
+		    program_locks_rival(kv, checks->inos[file], 0, 0) != 0)
 			world_violate(checks->world, node + 1, "left behind",
 				      "inode %" PRIu64 " still has locks",
 				      checks->inos[file]);

@@ -1,7 +1,7 @@
 /* The invariants of sessions and locks, as programs see them.
  *
  *  two holders   no two programs believe, at one instant of true time, that
- *                they have conflicting locks (F16). A program believes it
+ *                they have conflicting locks (F16, F53). A program believes it
  *                while its library's lease runs and the file's fence has that
  *                session. No lock is granted in a session that had ended
  *                before the request.
@@ -90,6 +90,7 @@ struct lock_checks {
 	/* True if programs may freeze or suspend their process, or cut it off
 	 * from the network. */
 	bool stalls;
+	double exclusive_chance; /* of each lock that a program draws */
 	uint64_t serial;
 	struct lock_change changes[LOCK_CHANGES_MAX];
 	uint32_t change_count;

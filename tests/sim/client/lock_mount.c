@@ -79,7 +79,7 @@ static void copy_saved(struct lockfile *to, const struct lockfile *from)
 	lockfile_fini(to);
 	lockfile_init(to, from->ino);
 	to->session = lockfile_session(from);
-	to->mode = to->session == from->session ? from->mode : LOCKFILE_CLUSTER;
+	to->mode = lockfile_saved_mode(from);
 	to->unwritten = from->unwritten;
 	for (size_t i = 0; i < from->table.count; i++)
 		CHECK(locktable_take(&to->table, &from->table.locks[i]) ==
@@ -222,7 +222,7 @@ static void check_idle(const struct entry *entry, int64_t after_ns)
 	const struct lockfile *file = &entry->file;
 	const struct library *library = entry->mount->library;
 
-	if (entry->owes_return && file->mode == LOCKFILE_BORROWED &&
+	if (entry->owes_return && file->mode != LOCKFILE_CLUSTER &&
 	    file->requests == NULL &&
 	    after_ns > (file->table.count > 0 ? IDLE_HELD_NS : IDLE_NS))
 		world_violate(library->world, 0, "kept idle",
@@ -258,6 +258,8 @@ static void finish(struct entry *entry, struct lockfile_request *base)
 
 	if (base->op != LOCKFILE_TEST)
 		save(entry);
+	if (base->op == LOCKFILE_TAKE && entry->file.mode == LOCKFILE_SHARED)
+		world_cover(entry->mount->checks->world, COVER_SHARED_GRANTS);
 	if (lockfile_claim(base))
 		request->answer(request->ctx, base, entry->file.held_in);
 	free(request);
@@ -395,7 +397,7 @@ static void drive(void *ctx)
 		if (file->need == LOCKFILE_NEEDS_CALL && file->call.err)
 			entry->owes_return = false;
 		need = lockfile_step(file, raw_ns(entry->mount));
-		if (file->mode != LOCKFILE_BORROWED)
+		if (file->mode == LOCKFILE_CLUSTER)
 			entry->owes_return = false;
 		else if (file->table.count < lock_count && file->freed &&
 			 file->return_raw_ns == 0)
@@ -414,6 +416,9 @@ static int64_t on_notice(void *ctx, const struct recall_notice *notice)
 
 		if (!entry->exists || entry->file.ino != notice->object)
 			continue;
+		if (notice->recalled && entry->file.mode == LOCKFILE_SHARED)
+			world_cover(mount->checks->world,
+				    COVER_SHARES_RECALLED);
 		if (notice->recalled)
 			entry->file.recalled = entry->has_heard = true;
 		if (notice->recalled || entry->taken ||

@@ -70,7 +70,7 @@ static struct lock draw_lock(const struct lock_program *program)
 			    .last = LOCKTABLE_END,
 			    .kind = LOCK_FILE};
 
-	lock.exclusive = world_chance(world, 0.7);
+	lock.exclusive = world_chance(world, program->checks->exclusive_chance);
 	if (program->claim.file != LOCK_RANGE_FILE)
 		return lock;
 	lock.kind = LOCK_RANGE;

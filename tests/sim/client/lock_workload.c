@@ -8,6 +8,7 @@
 #include "client/lib/raftfs.h"
 #include "common/check.h"
 #include "tests/sim/client/lock_program.h"
+#include "tests/sim/client/lock_runner.h"
 
 #define PROCESSES     4u /* at a time; every other one is a mount */
 #define PROCESSES_MAX 16u
@@ -33,6 +34,9 @@ struct lock_run {
 	uint32_t read_count;
 	struct client_process processes[PROCESSES_MAX];
 	uint32_t process_count;
+	struct lock_runners *runners; /* NULL in most runs */
+	/* Most locks are shared ones, and all mounts prefer the same file. */
+	bool is_for_readers;
 	bool is_apart; /* each mount has a file of its own, and none is killed
 			*/
 	bool ready;    /* for locks */
@@ -107,6 +111,8 @@ static struct library *new_library(struct client_process *process,
 
 static uint32_t draw_home(const struct lock_run *run, bool is_mount)
 {
+	if (run->is_for_readers && is_mount)
+		return run->world->options.seed % 2 == 0 ? 0 : LOCK_RANGE_FILE;
 	if (!run->is_apart)
 		return (uint32_t)world_between(run->world, 0,
 					       is_mount ? LOCK_RANGE_FILE
@@ -146,6 +152,8 @@ static void start_process(struct lock_run *run, bool is_mount)
 		};
 		if (i >= lockers)
 			process->programs[i].think_ns *= 3;
+		else if (run->is_for_readers && is_mount)
+			process->programs[i].think_ns /= 4;
 		lock_program_start(&process->programs[i]);
 	}
 }
@@ -212,6 +220,8 @@ static void start_all(struct lock_run *run)
 		return;
 	for (uint32_t i = 0; i < PROCESSES; i++)
 		start_process(run, i % 2 == 0);
+	if (world_chance(run->world, 0.25))
+		run->runners = lock_runners_start(&run->checks);
 	port_after(run->auditor->port,
 		   world_exponential(run->world, KILL_EVERY_NS), kill_one, run);
 }
@@ -286,6 +296,8 @@ static void *start(struct world *world)
 	run->checks.world = world;
 	run->checks.stalls = true;
 	run->is_apart = world_chance(world, 0.3);
+	run->is_for_readers = !run->is_apart && world_chance(world, 0.3);
+	run->checks.exclusive_chance = run->is_for_readers ? 0.05 : 0.7;
 	run->auditor = library_new(world, &auditor);
 	port_after(run->auditor->port, RETRY_NS, make_file, run);
 	return run;
@@ -297,6 +309,8 @@ static void inspect(struct world *world, void *ctx)
 
 	(void)world;
 	lock_checks_holders(&run->checks);
+	if (run->runners != NULL)
+		lock_runners_inspect(run->runners);
 	for (uint32_t i = 0; i < run->process_count; i++) {
 		const struct client_process *process = &run->processes[i];
 
@@ -340,7 +354,11 @@ static bool done(struct world *world, void *ctx)
 	for (uint32_t i = 0; i < run->process_count; i++)
 		if (!run->processes[i].ended && !is_at_rest(&run->processes[i]))
 			return false;
+	if (run->runners != NULL && !lock_runners_rest(run->runners))
+		return false;
 	inspect(world, run);
+	if (run->runners != NULL)
+		lock_runners_close(run->runners);
 	for (uint32_t i = 0; i < run->process_count; i++) {
 		run->processes[i].ended = true;
 		library_close(run->processes[i].library);

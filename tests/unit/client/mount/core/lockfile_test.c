@@ -248,6 +248,110 @@ static void unsent_changes_are_written_before_a_release(void **state)
 	assert_int_equal(file->table.count, 1);
 }
 
+/* Returns the first task of a release on a mount with unsent changes. */
+static enum lockfile_need release_with_unsent(struct lockfile *file,
+					      uint64_t byte)
+{
+	static struct lockfile_request request;
+
+	request = (struct lockfile_request){
+		.op = LOCKFILE_RELEASE,
+		.lock = {.owner = 1, .first = byte, .last = byte},
+		.sends_first = true};
+	lockfile_begin_quick(file, &request);
+	return lockfile_step(file, NS_PER_SEC);
+}
+
+static void a_wal_transaction_is_committed_when_the_lock_leaves(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_under_delegation(file);
+	quickly(file, LOCKFILE_TAKE, 128);
+	quickly(file, LOCKFILE_TAKE, 123);
+	assert_int_equal(release_with_unsent(file, 123),
+			 LOCKFILE_NEEDS_NOTHING);
+	file->recalled = true;
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, OK, 0);
+	NEEDS(file, WRITE);
+	CALLS(file, RETURN, OK, 0);
+}
+
+static void the_bytes_of_a_wal_transaction_alone_postpone_nothing(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_under_delegation(file);
+	quickly(file, LOCKFILE_TAKE, 123);
+	assert_int_equal(release_with_unsent(file, 123), LOCKFILE_NEEDS_WRITE);
+}
+
+static void take_beside_other_readers(struct lockfile *file)
+{
+	static struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 5);
+	request.lock.exclusive = false;
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, LOCKED, 0);
+	CALLS(file, SHARE, OK, 0);
+	NEEDS(file, FENCE);
+	ends_with(file, RFS_ERR_OK);
+}
+
+static void a_shared_delegation_grants_only_plain_shared_locks(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request = {.lock = {.first = 128, .last = 128}};
+
+	take_beside_other_readers(file);
+	quickly(file, LOCKFILE_TAKE, 7);
+	quickly(file, LOCKFILE_RELEASE, 7);
+	assert_int_equal(lockfile_saved_mode(file), LOCKFILE_CLUSTER);
+	assert_false(lockfile_is_quick(file, &request, SESSION));
+	ask(file, &request, LOCKFILE_TAKE, 9);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, RESET, OK, 0);
+	assert_int_equal(file->call.table->count, 1);
+	CALLS(file, TAKE, OK, 0);
+	ends_with(file, RFS_ERR_OK);
+}
+
+static void a_recall_stays_until_the_shared_locks_fit(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_beside_other_readers(file);
+	file->recalled = true;
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, RESET, NO_LOCKS, 0);
+	NEEDS(file, NOTHING);
+	assert_true(file->recalled);
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, RESET, OK, 0);
+	NEEDS(file, NOTHING);
+	assert_false(file->recalled);
+}
+
+static void a_cluster_without_shared_delegations_grants_the_lock(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 5);
+	request.lock.exclusive = false;
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, LOCKED, 0);
+	CALLS(file, SHARE, NOTSUP, 0);
+	CALLS(file, TAKE, OK, 0);
+	NEEDS(file, FENCE);
+	ends_with(file, RFS_ERR_OK);
+}
+
 static void the_next_process_fences_and_restates_its_locks(void **state)
 {
 	struct lockfile *file = *state;
@@ -454,6 +558,11 @@ int main(void)
 		TEST(an_heir_of_an_earlier_outage_keeps_no_lock),
 		TEST(the_writer_of_an_image_yields_to_any_lock),
 		TEST(unsent_changes_are_written_before_a_release),
+		TEST(a_wal_transaction_is_committed_when_the_lock_leaves),
+		TEST(the_bytes_of_a_wal_transaction_alone_postpone_nothing),
+		TEST(a_shared_delegation_grants_only_plain_shared_locks),
+		TEST(a_recall_stays_until_the_shared_locks_fit),
+		TEST(a_cluster_without_shared_delegations_grants_the_lock),
 		TEST(the_next_process_fences_and_restates_its_locks),
 		TEST(a_lock_that_the_node_refuses_is_an_error),
 		TEST(a_refused_session_loses_no_lock),
