@@ -16,6 +16,8 @@ from timeline import Failure
 from volume import QUOTA, Run, Volume
 
 GAP_S = 20
+# Gives the volume, and the path in it.
+MARKED_FILE = r"^raftfs: backup: ([^/\s]+)/(\S+): not saved: data that a program wrote through a mapping"
 
 
 def lost_view_count(lab: Lab) -> int:
@@ -55,7 +57,10 @@ class Backups:
 
     def attempt(self) -> bool:
         durable = {run: run.record.numbers("durable") for volume in self.volumes for run in volume.runs}
-        if not finish_backup(self.lab, self.lab.raftfs("backup", "schedule", "run")):
+        command = self.lab.raftfs("backup", "schedule", "run")
+        if not finish_backup(self.lab, command):
+            for name, path in re.findall(MARKED_FILE, command.output(), re.MULTILINE):
+                next(volume for volume in self.volumes if volume.name == name).marked_files.add(path)
             return False
         self.durable = durable
         self.count += 1

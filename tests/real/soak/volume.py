@@ -109,6 +109,7 @@ class Volume(threading.Thread):
         self.host, self.spare = hosts
         self.runs: list[Run] = []
         self.orders: collections.deque[Callable[[], None]] = collections.deque(maxlen=2)
+        self.marked_files: set[str] = set()  # a backup has found lost mapped data in them (Q14)
         self.restarts: collections.Counter[str] = collections.Counter()
         self.progress = 0
         self.progress_s = self.timeline.now_s()
@@ -170,6 +171,15 @@ class Volume(threading.Thread):
         self.logged_losses, self.unreported = 0, []
         self.restarts["remount"] += 1
         self.timeline.say(f"  {self.host.name} is remounted in place")
+
+    def accept_zeros(self, name: str) -> None:
+        """Follows the backup's advice. If that fails, the next backup names the file again."""
+        effects = Effect.FULL_DISKS | Effect.QUOTA | Effect.CONFLICT
+        if not JUDGES[self.name].maps_for_writing or not self.timeline.likely_cause(self.name, effects, 0):
+            raise Failure(f"{name} has the mark of lost mapped data, which no fault allows")
+        path = self.host.path / name
+        if self.timeline.finish(Command(*self.host.machine.entry(), "truncate", "-c", "-r", path, path), self.name):
+            self.timeline.say(f"  {self.host.name} accepts zeros for the lost data of {name}")
 
     def start_program(self) -> None:
         if self.is_stopped:
@@ -282,6 +292,8 @@ class Volume(threading.Thread):
         self.boot()
         while not self.finishing:
             self.supervise()
+            while self.marked_files:
+                self.accept_zeros(self.marked_files.pop())
             if self.orders and not self.may_hang() and self.runs[-1].acknowledged_count():
                 self.orders.popleft()()
         # The last check runs on the other host, which has nothing in its caches.

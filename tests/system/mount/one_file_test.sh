@@ -41,7 +41,7 @@ fails_as 1 'Input/output error' cat "$other/d/f" >/dev/null && fails_as 1 'Input
 	fails_as 1 'through a mapping' rfs 1 cat /d/f >/dev/null && ! cp "$other/d/f" "$other/d/copy" 2>/dev/null &&
 	fails_as '[12]' 'tar: f: ' tar -S -cf /dev/zero -C "$other/d" f
 ok "no reader gets zeros for the lost pages" $?
-fails_as 1 'd/f.*through a mapping' rfs 1 backup "$W/backup.tar" >/dev/null && tar -tf "$W/backup.tar" | grep -q d/letter
+fails_as 1 'raftfs: backup: d/f: not saved: data that a program wrote through a mapping' rfs 1 backup "$W/backup.tar" >/dev/null && tar -tf "$W/backup.tar" | grep -q d/letter
 ok "a backup names the file, and saves the others" $?
 program lose_index "$m/d/index" && cat "$other/d/index" >/dev/null
 ok "a database's shared memory stays readable after such a loss" $?
