@@ -199,6 +199,8 @@ static bool start_leases(struct mount *mount)
 	if (!leases_init(&mount->leases, &deps))
 		return false;
 	gate_init(&mount->leases);
+	if (mount->remote)
+		remotemount_share(mount);
 	return true;
 }
 
@@ -236,7 +238,7 @@ static void init_modules(struct mount *mount, const struct options *options)
 	exclusive_init(&serving.exclusive, mount);
 	modules_init(mount, options->cache_bytes, options->commit_ns);
 	if (mount->remote)
-		remotemount_share(mount, options->lease > 0);
+		remotemount_limit_cache(mount, options->lease > 0);
 }
 
 static int new_session(struct mount *mount, struct options *options)

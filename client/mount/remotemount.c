@@ -79,15 +79,17 @@ static bool allows(void *ctx, struct raftfs *fs, const struct raftfs_attr *attr,
 	       (uid == attr->uid || (attr->gid != 0 && !has_acl));
 }
 
-void remotemount_share(struct mount *mount, bool has_lease)
+void remotemount_limit_cache(struct mount *mount, bool has_lease)
 {
 	mount->cache.keeps_only_snapshots = !has_lease;
-	mount->cache.judge = (struct cache_judge){
-		.proves = has_lease ? lend_proves : NULL,
-		.proves_ctx = &mount->leases,
-		.allows = allows,
-		.allows_ctx = mount,
-	};
+	mount->cache.judge.allows = allows;
+	mount->cache.judge.allows_ctx = mount;
+}
+
+void remotemount_share(struct mount *mount)
+{
+	mount->cache.judge.proves = lend_proves;
+	mount->cache.judge.proves_ctx = &mount->leases;
 	prefetch_init(&mount->prefetch, &mount->leases);
 }
 

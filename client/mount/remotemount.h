@@ -21,10 +21,13 @@ RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
  * mount->anonymous. */
 void remotemount_resume(struct mount *mount, bool anonymous);
 
-/* Sets up the mount's cache for a remote client. A cached answer about the
- * present tree is then used only while a lease from the cluster (-o lease)
- * proves that it is still right. */
-void remotemount_share(struct mount *mount, bool has_lease);
+/* Makes the cache of a remote mount check the rights of its callers. Without
+ * -o lease, it keeps only answers about snapshots. */
+void remotemount_limit_cache(struct mount *mount, bool has_lease);
+
+/* Lets the cache of a remote mount use an answer about the present tree while
+ * the lease proves that it is still right. Call it after leases_init(). */
+void remotemount_share(struct mount *mount);
 
 /* Returns true if the node might refuse a lookup in this directory that the
  * kernel allows. That can happen because the kernel lets root pass, while the
