@@ -33,7 +33,7 @@ struct copy {
 	void *names; /* struct name_in_use, a tree of tsearch(3) */
 
 	pthread_mutex_t lock; /* protects the fields below */
-	pthread_cond_t file_ended;
+	pthread_cond_t may_begin;
 	unsigned int running_files;
 	uint64_t running_bytes;
 };
@@ -78,9 +78,10 @@ static enum rfs_err copy_file(struct copy *copy, struct put_file_order *order)
 	pthread_mutex_lock(&copy->lock);
 	while (copy->running_files >= THREADS &&
 	       copy->running_bytes + bytes > TOGETHER_BYTES)
-		pthread_cond_wait(&copy->file_ended, &copy->lock);
+		pthread_cond_wait(&copy->may_begin, &copy->lock);
 	copy->running_files++;
 	copy->running_bytes += bytes;
+	pthread_cond_signal(&copy->may_begin); /* there may be room for more */
 	pthread_mutex_unlock(&copy->lock);
 	/* The walk may have stopped during the wait. It has then failed. */
 	const bool is_left_out =
@@ -91,7 +92,7 @@ static enum rfs_err copy_file(struct copy *copy, struct put_file_order *order)
 	pthread_mutex_lock(&copy->lock);
 	copy->running_files--;
 	copy->running_bytes -= bytes;
-	pthread_cond_broadcast(&copy->file_ended);
+	pthread_cond_signal(&copy->may_begin);
 	pthread_mutex_unlock(&copy->lock);
 	return err;
 }
@@ -411,7 +412,7 @@ static int run_copy(struct cli *cli, const struct direction *way, int argc,
 		    char **argv)
 {
 	struct copy copy = {.lock = PTHREAD_MUTEX_INITIALIZER,
-			    .file_ended = PTHREAD_COND_INITIALIZER};
+			    .may_begin = PTHREAD_COND_INITIALIZER};
 	int status = cli_options(cli, &argc, &argv, way->letters, cli_flag,
 				 &copy.is_recursive);
 
