@@ -7,7 +7,8 @@
 
 TOP= # the test chooses the directory of its client
 world 2 1
-cable_start 'allow = rw:/' && rfs 1 mkdir /top && rfs 1 chmod 777 /top || exit 1
+# On a shorter link, a busy host could not keep its requests coming, and would need more trips.
+cable_start 100 'allow = rw:/' && rfs 1 mkdir /top && rfs 1 chmod 777 /top || exit 1
 
 far() { in_node 2 timeout 120 "$B/raftfs" -c "$W/far.conf" "$@"; }
 
@@ -21,6 +22,7 @@ takes_below 110 far get -r /top/t "$W/copy" && diff -r "$W/source" "$W/copy"
 ok "so does get -r" $?
 takes_below 30 far du /top/t && diff "$W/out" <(rfs 1 du /top/t) && [ "$(wc -l <"$W/out")" = 211 ]
 ok "du reads the 211 directories ahead" $?
+# shellcheck disable=SC2012 # the order of ls is the subject
 takes_below 30 far ls -R /top/t && diff <(sed -n 's|^/top/t\(.*\):$|\1|p' "$W/out") \
 	<(cd "$W/source" && LC_ALL=C ls -R | sed -n 's|^\.\(.*\):$|\1|p')
 ok "so does ls -R, and keeps its order" $?

@@ -9,7 +9,7 @@ needs_fuse
 TOP= # both mounts show the whole tree
 world 2 1
 near=$W/near far=$W/far source=$W/source
-cable_start 'allow = rw:/ squash = none' && mount_tree "$(sockets_from 1)" "$near" commit=5 || exit 1
+cable_start 20 'allow = rw:/ squash = none' && mount_tree "$(sockets_from 1)" "$near" commit=5 || exit 1
 mounts+=("$far")
 mkdir -p "$far" "$source"/d{1..8}
 for file in "$source"/d{1..8}/f{1..50}; do echo "$file" >"$file"; done
