@@ -180,6 +180,15 @@ enum rfs_err locktable_take(struct locktable *table, const struct lock *wanted)
 	return err;
 }
 
+enum rfs_err locktable_append(struct locktable *table, const struct lock *lock)
+{
+	const enum rfs_err err = reserve(table, 1);
+
+	if (err == RFS_ERR_OK)
+		table->locks[table->count++] = *lock;
+	return err;
+}
+
 enum rfs_err locktable_wait(struct locktable *table, const struct lock *wanted,
 			    bool *waits)
 {

@@ -81,6 +81,11 @@ const struct lock *locktable_find_own(const struct locktable *table,
 RFS_MUST_USE enum rfs_err locktable_take(struct locktable *table,
 					 const struct lock *wanted);
 
+/* Adds a lock to a copy of another table, without comparing it with the others.
+ * Errors: NO_LOCKS, NOMEM. */
+RFS_MUST_USE enum rfs_err locktable_append(struct locktable *table,
+					   const struct lock *lock);
+
 /* Takes the lock now, or queues the request under wanted->ticket, which must be
  * higher than all earlier tickets. *waits says which happened. Errors:
  * NO_LOCKS, NOMEM. */

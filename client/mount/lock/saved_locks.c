@@ -182,7 +182,7 @@ void saved_locks_read(const struct saved_locks *saved, struct locktable *table)
 	     record != NULL; record = record->next) {
 		const struct lock lock = lock_of(record);
 
-		CHECK(locktable_take(table, &lock) == RFS_ERR_OK);
+		CHECK(locktable_append(table, &lock) == RFS_ERR_OK);
 	}
 }
 
