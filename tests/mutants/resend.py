@@ -39,8 +39,8 @@ CACHE = {
 # P4
 LOCKS = {
     'probe-locks-no-session': (LEASE, 'lease->id = lease->latest_id = id;', ''),
-    'probe-locks-dropped': (LOCKFILE, 'i < file->table.count; i++) CHECK(locktable_take(&copy',
-                            'false; i++) CHECK(locktable_take(&copy'),
+    'probe-locks-dropped': (LOCKFILE, 'i < file->table.count; i++) CHECK(locktable_append(&copy',
+                            'false; i++) CHECK(locktable_append(&copy'),
     'probe-locks-still-borrowed': (LOCKFILE, 'copy->mode = LOCKFILE_CLUSTER;', 'copy->mode = file->mode;'),
     'probe-locks-no-doubt': (LOCKFILE, 'file->in_doubt = file->mode == LOCKFILE_CLUSTER && file->session != 0;', ''),
 }

@@ -17,7 +17,7 @@
 #define CRASH_CHANCE   0.04 /* at each task of a round */
 #define ABANDON_CHANCE 0.25 /* after each reclaimed file */
 
-/* The pauses of rule F31, without and with other locks. */
+/* The pauses of rule F31, without and with other locks or sharers. */
 #define IDLE_NS	     (100 * NS_PER_MS)
 #define IDLE_HELD_NS NS_PER_SEC
 
@@ -221,10 +221,12 @@ static void check_idle(const struct entry *entry, int64_t after_ns)
 {
 	const struct lockfile *file = &entry->file;
 	const struct library *library = entry->mount->library;
+	const bool may_keep =
+		file->table.count > 0 || file->mode == LOCKFILE_SHARED;
 
 	if (entry->owes_return && file->mode != LOCKFILE_CLUSTER &&
 	    file->requests == NULL &&
-	    after_ns > (file->table.count > 0 ? IDLE_HELD_NS : IDLE_NS))
+	    after_ns > (may_keep ? IDLE_HELD_NS : IDLE_NS))
 		world_violate(library->world, 0, "kept idle",
 			      "%s keeps the delegation of inode %" PRIu64
 			      " for %" PRId64 " ns after a release",

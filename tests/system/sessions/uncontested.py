@@ -26,6 +26,9 @@ def readers(here, there):
     first, second = connect(f"{here}/db"), connect(f"{there}/db")
     first.execute("create table t (a)")
     time.sleep(1.2)  # a mount that has written takes no shared delegation for a second
+    for statement in "begin", "select * from t", "commit":
+        for database in first, second:
+            database.execute(statement).fetchall()
     for _ in range(100):
         assert count(first) == count(second) == 0
     first.execute("begin")
@@ -51,11 +54,10 @@ def wal(fast, other):
 
 
 def builds(here):
-    failures = 0
-    for number in range(100):
-        shutil.copy(TRUE, f"{here}/true{number}")
-        failures += sum(subprocess.call([f"{here}/true{number}"]) for _ in range(2))
-    verdict("new programs start", failures == 0)
+    shutil.copy(TRUE, f"{here}/true")
+    for number in range(10):
+        shutil.copyfile(TRUE, f"{here}/object{number % 2}")
+    verdict("a new program starts", not any(subprocess.call([f"{here}/true"]) for _ in range(50)))
 
 
 def error_of(function, *arguments):

@@ -38,6 +38,6 @@ costs_at_most() { # limit pattern what scene argument...
 
 costs_at_most 100 ' (lock|[a-z]+-locks) ' "200 queries on two hosts" readers "$W"/m{1,2}
 costs_at_most 60 ' (batch|write[a-z-]*) ' "200 transactions in WAL mode" wal "$W/fast" "$W/m1"
-costs_at_most 30 'lock-program' "100 programs are written and run" builds "$W/m1"
+costs_at_most 6 ' lock-program' "50 starts of a program, and 10 other files written" builds "$W/m1"
 scene programs "$W"/m{1,2} "${mounters[1]}"
 kill -CONT "${mounters[1]}" 2>/dev/null || true

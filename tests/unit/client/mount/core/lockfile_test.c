@@ -308,6 +308,7 @@ static void a_shared_delegation_grants_only_plain_shared_locks(void **state)
 	take_beside_other_readers(file);
 	quickly(file, LOCKFILE_TAKE, 7);
 	quickly(file, LOCKFILE_RELEASE, 7);
+	assert_int_equal(pause_ms(file), 1000);
 	assert_int_equal(lockfile_saved_mode(file), LOCKFILE_CLUSTER);
 	assert_false(lockfile_is_quick(file, &request, SESSION));
 	ask(file, &request, LOCKFILE_TAKE, 9);
