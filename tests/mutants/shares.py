@@ -7,7 +7,6 @@ PROGRAM = 'client/mount/core/program_lock.c'
 
 SIMULATED = {
     # F53
-    'share-hides-from-test': (LOCKS, '(record->sharer_count > 0 && wanted->exclusive)', '(false && wanted->exclusive)'),
     'share-then-borrow': (LOCKS, '|| record.sharer_count > 0 ||', '||'),
     'share-grants-exclusive': (LOCKFILE, 'return !lock->exclusive && walindex_kind_of(lock) == WALINDEX_NONE;',
                                'return walindex_kind_of(lock) == WALINDEX_NONE;'),
@@ -21,6 +20,7 @@ SIMULATED = {
 }
 
 CLUSTER = {
+    'share-hides-from-test': (LOCKS, '(record->sharer_count > 0 && wanted->exclusive)', '(false && wanted->exclusive)'),
     'share-not-recalled': (LOCKS, 'return command->flags != COMMAND_LOCK_RELEASE && lock->exclusive;', 'return false;'),
     'share-beside-exclusive': (LOCKS, 'if (!is_all_shared(&record->table) ||', 'if ('),
     'share-starves-writer': (LOCKS, '|| record->recalled ||', '||'),

@@ -370,6 +370,15 @@ static void nobody_has_more_than_shared_locks_beside_a_sharer(void **state)
 	assert_int_equal(share(fs, &a, INODE_ROOT), RFS_ERR_ISDIR);
 }
 
+static void a_sharer_may_hide_a_lock_from_an_exclusive_test(void **state)
+{
+	const struct locks_record record = {.sharers = {7}, .sharer_count = 1};
+
+	(void)state;
+	assert_true(locks_may_hide(&record, &whole));
+	assert_false(locks_may_hide(&record, &(struct lock){.last = 1}));
+}
+
 static void a_file_has_a_limited_number_of_sharers(void **state)
 {
 	struct testfs *fs = *state;
@@ -547,6 +556,7 @@ int main(void)
 		TEST(a_borrowed_table_is_asked_back),
 		TEST(only_an_exclusive_request_recalls_the_sharers),
 		TEST(nobody_has_more_than_shared_locks_beside_a_sharer),
+		TEST(a_sharer_may_hide_a_lock_from_an_exclusive_test),
 		TEST(a_file_has_a_limited_number_of_sharers),
 		TEST(a_session_that_ends_gives_up_its_locks),
 		TEST(a_removed_file_leaves_no_record),
