@@ -141,6 +141,25 @@ request_parts_before(const DistributedFs__FileRequest *request)
 	return request->offset;
 }
 
+/* OP_CREATE: the directory delegation that the new file joins (FLAG_HELD). The
+ * request then carries a batch of that delegation. 0 for any other request. */
+static inline void request_set_joined_hold(DistributedFs__FileRequest *request,
+					   uint64_t hold)
+{
+	request->flags |= DISTRIBUTED_FS__FILE_FLAG__FLAG_HELD;
+	request->cookie = hold;
+}
+
+static inline uint64_t
+request_joined_hold(const DistributedFs__FileRequest *request)
+{
+	return request->op == DISTRIBUTED_FS__FILE_OP__OP_CREATE &&
+			       (request->flags &
+				DISTRIBUTED_FS__FILE_FLAG__FLAG_HELD)
+		       ? request->cookie
+		       : 0;
+}
+
 /* OP_RESERVE: the room that a mount wants set aside in one quota, for changes
  * that it makes locally and sends later. */
 struct request_need {

@@ -575,6 +575,7 @@ static bool make_enrolling(struct storaged *s)
 static bool make_notify(struct storaged *s)
 {
 	s->recalls = recalls_new(&(struct recalls_deps){
+		.rt = &s->rt,
 		.state = s->state,
 		.submit = s->submit,
 		.cluster = s->cluster,
@@ -918,6 +919,7 @@ static void end_requests(struct storaged *s)
 {
 	/* Clients learn that their polls end; then no new request comes. */
 	lockwatch_stop(s->lockwatch);
+	recalls_stop(s->recalls);
 	serve_stop(s->serve);
 	s->inviting.has_stopped = true;
 	joins_stop(s->joins);

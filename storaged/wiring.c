@@ -3,6 +3,7 @@
 
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "storaged/request/recalls.h"
 #include "storaged/request/remote_holds.h"
 #include "storaged/copies/agreement.h"
 #include "storaged/copies/bad_chunks_collect.h"
@@ -130,6 +131,7 @@ static void on_locks(void *ctx, uint64_t ino, uint64_t index)
 	struct storaged *s = ctx;
 
 	remote_holds_recalled(s->remote_holds);
+	recalls_wake(s->recalls);
 	lockwatch_event(s->lockwatch, ino, index);
 	lease_timer_wake(s->lease_timer);
 }

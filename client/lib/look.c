@@ -182,6 +182,26 @@ enum rfs_err look_sparse_page(struct raftfs *fs, uint64_t dir, uint64_t cookie,
 			 page);
 }
 
+enum rfs_err look_held_page(struct raftfs *fs, uint64_t dir, uint64_t hold,
+			    struct raftfs_page *page)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
+	call.request.ino = dir;
+	call.request.count = LOOK_PAGE_ENTRIES;
+	call.request.flags = DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
+	call.request.terms_of_hold = hold;
+	enum rfs_err err = session_run(fs, &call);
+
+	if (err == RFS_ERR_OK)
+		err = fill_page(call.reply, page);
+	if (err == RFS_ERR_OK)
+		call.reply = NULL; /* the page's now */
+	call_fini(&call);
+	return err;
+}
+
 bool look_ahead_begin(struct raftfs *fs, uint64_t dir, uint64_t cookie,
 		      uint32_t count, struct call *call)
 {

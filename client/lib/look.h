@@ -41,6 +41,12 @@ RFS_MUST_USE enum rfs_err look_sparse_page(struct raftfs *fs, uint64_t dir,
 					   uint64_t cookie,
 					   struct raftfs_page *page);
 
+/* Reads the first page of a directory with attributes, if the delegation `hold`
+ * has that directory. page->reply then has its attributes and terms too. */
+RFS_MUST_USE enum rfs_err look_held_page(struct raftfs *fs, uint64_t dir,
+					 uint64_t hold,
+					 struct raftfs_page *page);
+
 /* Like raftfs_lookup(), but does not wait for the holder of a directory that it
  * finds. Only the number and the type in *attr are then sure to be current. */
 RFS_MUST_USE enum rfs_err look_up_held_dir(struct raftfs *fs, uint64_t parent,

@@ -263,6 +263,46 @@ static enum rfs_err complete_parts(struct apply *a, struct lapsed *late,
 	return RFS_ERR_OK;
 }
 
+/* Runs a->command, a CREATE, unless it would have to wait. A wait would hold up
+ * the session's next batches, for which other sessions may be waiting. */
+static enum rfs_err create_at_once(struct apply *a)
+{
+	enum rfs_err err = reservations_are_counting(a) ? RFS_ERR_HELD
+							: delegations_admit(a);
+
+	if (err == RFS_ERR_OK)
+		err = a->run(a);
+	a->result->wait = MACHINE_WAIT_NONE;
+	a->result->holder = 0;
+	return err == RFS_ERR_HELD || err == RFS_ERR_BUSY ? RFS_ERR_LOCKED
+							  : err;
+}
+
+/* Applies the last part of a batch with COMMAND_HOLD_CREATES. */
+static enum rfs_err run_create(struct apply *a, const struct batch_part *part)
+{
+	const struct command *batch = a->command;
+	struct command *create = a->part_command;
+
+	count_parts(a, NULL, a->part);
+	if (command_decode(part->image.data, part->image.bytes, create) !=
+		    RFS_ERR_OK ||
+	    create->op != COMMAND_CREATE || create->flags != COMMAND_EXCL ||
+	    create->user.uid != 0 || part->new_ino != 0)
+		return RFS_ERR_INVALID;
+	create->session = batch->session;
+	a->command = create;
+	a->effects->command = part->image;
+	const enum rfs_err err = create_at_once(a);
+	const uint64_t ino = a->result->attr.ino;
+
+	a->command = batch;
+	if (err == RFS_ERR_OK)
+		(void)hold_records_add(a, batch->target,
+				       (struct hold_run){ino, ino});
+	return err;
+}
+
 /* Handles a batch that was sent again, and whose first `done_parts` commands
  * are applied already. The batch stopped there because its next command had to
  * wait (bounds.h). It now continues with that command. If no command is left,
@@ -292,6 +332,8 @@ static enum rfs_err run_next(struct apply *a, struct lapsed *late,
 	struct batch_part part;
 	enum rfs_err err;
 
+	if (before != done && command_creates_held(command))
+		return RFS_ERR_LOCKED;
 	/* The start of this batch is applied already. The client got no answer
 	 * and sent the batch again, perhaps under another sequence number. */
 	if (before < done && a->part == 0)
@@ -300,9 +342,12 @@ static enum rfs_err run_next(struct apply *a, struct lapsed *late,
 		return RFS_ERR_BUSY;
 	if (data.bytes == 0)
 		return complete_parts(a, late, 0);
-	err = a->part < COMMAND_PARTS_MAX && batch_next(data, &at, &part)
-		      ? run_part(a, late, &part)
-		      : RFS_ERR_INVALID;
+	const bool is_sound =
+		a->part < COMMAND_PARTS_MAX && batch_next(data, &at, &part);
+
+	if (is_sound && at == data.bytes && command_creates_held(command))
+		return run_create(a, &part);
+	err = is_sound ? run_part(a, late, &part) : RFS_ERR_INVALID;
 	if (a->result->wait || (late != NULL && err == RFS_ERR_HELD)) {
 		count_parts(a, late, a->part);
 		return err;

@@ -24,6 +24,12 @@
  * NOT_STORED. The earlier parts stay applied, and the delegation continues. The
  * client sends the deposit again.
  *
+ * With COMMAND_HOLD_CREATES, the last part is a CREATE in a directory outside
+ * the delegation, for which a program waits (H28). It runs at the entry's time,
+ * its result is the batch's result, and its file joins the delegation. It does
+ * not count among the delegation's parts, and its failure does not affect the
+ * delegation. It never waits: LOCKED means that a plain CREATE must be sent.
+ *
  * A batch without parts renews the holder's lease (delegations.h).
  */
 #ifndef RAFTFS_STORAGED_CORE_BATCH_H

@@ -75,6 +75,8 @@ uint8_t command_version(const struct command *command)
 	if (op_has(command->op, OP_WRITES) &&
 	    (command->flags & (COMMAND_IF_ALONE | COMMAND_LOST)))
 		return COMMAND_VERSION_MAPPED;
+	if (command_creates_held(command))
+		return COMMAND_VERSION_SHARING;
 	if (command->keeps_times)
 		return COMMAND_VERSION_TIMES;
 	if (command->slice_hashes.bytes > 0)
@@ -287,6 +289,18 @@ static enum rfs_err check_xattr(const struct command *command)
 	    (command->flags != COMMAND_ACL_REMOVE || command->data.bytes))
 		return RFS_ERR_INVALID;
 	return RFS_ERR_OK;
+}
+
+static enum rfs_err check_batch(const struct command *command)
+{
+	const uint32_t excluded =
+		COMMAND_HOLD_END | COMMAND_HOLD_LATE | COMMAND_HOLD_REMOTE;
+
+	if (command_creates_held(command) &&
+	    (command->data.bytes == 0 || (command->flags & excluded)))
+		return RFS_ERR_INVALID;
+	return command->data.bytes <= COMMAND_BATCH_MAX_BYTES ? RFS_ERR_OK
+							      : RFS_ERR_INVALID;
 }
 
 static enum rfs_err check_host(struct bytes host)
@@ -652,9 +666,7 @@ static enum rfs_err check_op(const struct command *command)
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
 	case COMMAND_BATCH:
-		return command->data.bytes <= COMMAND_BATCH_MAX_BYTES
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+		return check_batch(command);
 	case COMMAND_NOTES:
 	case COMMAND_CATALOG:
 	case COMMAND_OBJECT:

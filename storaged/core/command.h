@@ -127,6 +127,9 @@
 #define COMMAND_VERSION_PINS 32u
 /* This format added AWAIT_HOLDER. */
 #define COMMAND_VERSION_READERS 33u
+/* This format added RECALL_TO_READ, HOLD_TURN, HOLD_EMPTY, and a BATCH with
+ * HOLD_CREATES. */
+#define COMMAND_VERSION_SHARING 33u
 #define COMMAND_VERSION_SHOWN_LOCKS 33u /* command.shows_lock */
 /* This format added LOCK_SHARE, LOCK_PROGRAM and UNLOCK_PROGRAMS. */
 #define COMMAND_VERSION_SHARES 33u
@@ -404,6 +407,18 @@ enum command_op {
 	/* [target: an inode, or 0 for all] Ask the session that has a
 	 * delegation of the inode to return it. No session, no seq. */
 	COMMAND_HOLD_RECALL = 73,
+	/* [target: an inode] Like HOLD_RECALL, for a read. The holder may
+	 * answer with HOLD_TURN, and keep its delegation. No session, no seq.
+	 */
+	COMMAND_RECALL_TO_READ = 240,
+	/* [target: delegation, flags: HOLD_SHOWS] With the flag, the holder has
+	 * sent all its changes and makes no more, so other sessions may read.
+	 * Without the flag, the delegation is exclusive again. HOLD_LOST */
+	COMMAND_HOLD_TURN = 241,
+	/* [flags: HOLD_GUARDS] Begin a delegation without inodes, for batches
+	 * with HOLD_CREATES. It has the traits up to HOLD_TIMED, or with the
+	 * flag up to HOLD_GUARDING. Its number is the entry's index. */
+	COMMAND_HOLD_EMPTY = 242,
 	/* [] Let users delete files when the cluster is full. No session, no
 	 * seq.
 	 *
@@ -663,6 +678,11 @@ enum command_op {
  * delegation stays if the command fails because it names an expired chunk id.
  * The client may then send that command again. */
 #define COMMAND_HOLD_STORED (1u << 7)
+/* BATCH: its last command is a CREATE in a directory that the delegation lacks.
+ * The new file joins the delegation (batch.h). */
+#define COMMAND_HOLD_CREATES (1u << 8)
+#define COMMAND_HOLD_SHOWS   (1u << 0) /* HOLD_TURN */
+#define COMMAND_HOLD_GUARDS  (1u << 0) /* HOLD_EMPTY */
 /* For WRITE, WRITE_SET, WRITE_RANGES and BATCH: the command may exceed quotas
  * (overdraft.h). Only a node sets these flags. */
 #define COMMAND_ACCEPTED	 (1u << 12)

@@ -150,6 +150,14 @@ static inline uint64_t command_parts_before(const struct command *command)
 	return command->offset;
 }
 
+/* Returns true for a BATCH that ends with a CREATE whose file joins the
+ * delegation. */
+static inline bool command_creates_held(const struct command *command)
+{
+	return command->op == COMMAND_BATCH &&
+	       (command->flags & COMMAND_HOLD_CREATES);
+}
+
 /* The limits in a SET_QUOTA; 0 means no limit. */
 struct command_limits {
 	uint64_t bytes_max;

@@ -169,8 +169,8 @@ struct machine_effects {
 	 * answers. */
 	bool changed_all;
 
-	/* True if sessions must return delegations; the caller tells those
-	 * sessions. */
+	/* True if sessions must return delegations, or if readers need no
+	 * longer wait for one; the caller tells both. */
 	bool holds_recalled;
 
 	/* True if the offset or rate of the time that users see has changed;

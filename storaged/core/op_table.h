@@ -83,7 +83,7 @@ enum op_trait {
 #define F_SESSION (1u << 30)
 #define F_SEQ	  (1u << 31)
 
-#define OP_LATER_MAX 6u
+#define OP_LATER_MAX 7u
 
 struct op_row {
 	const char *name;

@@ -45,6 +45,7 @@ SAME(LOCK_SHARE);
 SAME(LOCK_PROGRAM);
 SAME(UNLOCK_PROGRAMS);
 SAME(HOLD_NUMBERS);
+SAME(HOLD_TURN);
 SAME(BATCH);
 SAME(LEASE);
 SAME(LEASE_RETURN);
@@ -127,7 +128,9 @@ static enum command_op op_of(const DistributedFs__FileRequest *request)
 	if (changes_xattr(request) && acl_trait(view(request->name)))
 		return COMMAND_SET_ACL;
 	if (request->op == DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED)
-		return COMMAND_HOLD;
+		return request->ino != 0 ? COMMAND_HOLD : COMMAND_HOLD_EMPTY;
+	if (request_joined_hold(request) != 0)
+		return COMMAND_BATCH;
 	return (enum command_op)request->op;
 }
 
@@ -251,6 +254,20 @@ static void take_window(const DistributedFs__FileRequest *request,
 					    .limit_bytes = asked.limit_bytes});
 }
 
+static void take_batch(const DistributedFs__FileRequest *request,
+		       struct command *command)
+{
+	command->target = request->target_ino;
+	command_set_parts_before(command, request_parts_before(request));
+	command->flags = request->flags;
+	command->data = view(request->data);
+	if (request_joined_hold(request) == 0)
+		return;
+	command->ino = 0;
+	command->target = request_joined_hold(request);
+	command->flags = COMMAND_HOLD_CREATES | COMMAND_HOLD_XATTRS;
+}
+
 /* core/command.h lists the fields that each operation uses. */
 static enum rfs_err
 take_session_fields(const DistributedFs__FileRequest *request,
@@ -287,12 +304,15 @@ take_session_fields(const DistributedFs__FileRequest *request,
 		command->flags = request->flags;
 		take_need(request, command);
 		return RFS_ERR_OK;
-	case COMMAND_BATCH:
+	case COMMAND_HOLD_EMPTY:
+		command->flags = request->guards ? COMMAND_HOLD_GUARDS : 0;
+		return RFS_ERR_OK;
+	case COMMAND_HOLD_TURN:
 		command->target = request->target_ino;
-		command_set_parts_before(command,
-					 request_parts_before(request));
 		command->flags = request->flags;
-		command->data = view(request->data);
+		return RFS_ERR_OK;
+	case COMMAND_BATCH:
+		take_batch(request, command);
 		return RFS_ERR_OK;
 	case COMMAND_LOCK_PROGRAM:
 		command->target = request->cookie;

@@ -11,6 +11,10 @@
  * The holder learns of the recall by its long poll (notify/lockwatch.h), which
  * names the delegation until it is returned.
  *
+ * For a read by a client on a node, the holder may keep its delegation, and
+ * give readers a short turn (H27). A client's next attempt could miss that
+ * turn, so such a read waits in this module.
+ *
  * A read also waits for the guard of a lapsed delegation (H25). Such a wait can
  * be long, so this module records it in the log for `raftfs locks`.
  */
@@ -24,7 +28,10 @@
 
 struct recalls;
 
+struct request;
+
 struct recalls_deps {
+	const struct runtime *rt;
 	struct state *state;
 	struct submit *submit;
 	const struct cluster *cluster;
@@ -32,6 +39,8 @@ struct recalls_deps {
 
 /* Returns NULL if out of memory. */
 struct recalls *recalls_new(const struct recalls_deps *deps);
+/* Ends the waiting reads with CLOSED. Accepts NULL. */
+void recalls_stop(struct recalls *recalls);
 /* Call it after submit_stop(). Accepts NULL. */
 void recalls_free(struct recalls *recalls);
 
@@ -42,6 +51,21 @@ void recalls_free(struct recalls *recalls);
 RFS_MUST_USE bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 				 const struct delegations_ask *ask,
 				 struct delegations_obstacle *found);
+
+/* Like recalls_in_way(), but only asks the holder for a turn, if the cluster's
+ * version allows that. found->may_show says whether a turn may come. */
+RFS_MUST_USE bool recalls_ask_turn(struct recalls *recalls, struct kv *kv,
+				   const struct delegations_ask *ask,
+				   struct delegations_obstacle *found);
+
+/* Keeps a read until a delegation has changed, and then calls again(). Returns
+ * false instead if the read has waited long enough, or too many do. */
+RFS_MUST_USE bool recalls_await_turn(struct recalls *recalls,
+				     struct request *request,
+				     void (*again)(struct request *request));
+
+/* Call it after a log entry that may have given readers their turn. */
+void recalls_wake(struct recalls *recalls);
 
 /* Call it each time a request of `session` is refused because another session
  * has unsent changes of the inode. Only a wait that lasts gets a log entry. */

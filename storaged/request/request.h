@@ -174,6 +174,9 @@ struct request {
 	struct request_awaited {
 		uint64_t session;
 		uint64_t ino;
+		/* The holder may soon let the request read (H27). This may be
+		 * set without `session`. */
+		bool may_show;
 	} awaited;
 	size_t bytes;
 	/* memory that is charged to the user's limit for this request
@@ -190,7 +193,7 @@ struct request {
 	/* The write's entry among the writes that are synced as a group
 	 * (server/write_groups.h), or NULL. */
 	struct streamed *streamed;
-	/* Raw time at which the command first had to wait; 0 if it never had
+	/* Raw time at which the request first had to wait; 0 if it never had
 	 * to. */
 	int64_t waits_since_raw_ns;
 	/* Raw times at which the upload of the write's chunks and the commit of

@@ -49,17 +49,24 @@ bool held_reads_must_wait(const struct held_reads *reads,
 			  const struct delegations_ask *ask)
 {
 	const DistributedFs__FileRequest *asked = request->message;
+	struct delegations_ask read = *ask;
 	struct delegations_obstacle found;
 
-	if (!recalls_in_way(reads->recalls, kv, ask, &found))
+	/* A remote client needs the delegation's end. Its requests are too far
+	 * apart for a turn, and it caches only under a lease (K15). */
+	read.only_reads = true;
+	if (request->client->remote != NULL
+		    ? !recalls_in_way(reads->recalls, kv, &read, &found)
+		    : !recalls_ask_turn(reads->recalls, kv, &read, &found))
 		return false;
 	if (accepts_old(reads, asked, kv, ask, found.has_lapsed)) {
 		request->shows_old = true;
 		return false;
 	}
 	if (!(asked->flags & OLD(ALWAYS)))
-		request->awaited =
-			(struct request_awaited){found.guardian, found.ino};
+		request->awaited = (struct request_awaited){
+			.session = found.guardian, .ino = found.ino};
+	request->awaited.may_show = found.may_show;
 	return true;
 }
 

@@ -140,7 +140,9 @@ ASKED.update(dict.fromkeys(WALKS, 'client/mount/core/deleg_walk_test'))
 BURST = 'client/mount/core/deleg_bursts.c'
 BURSTS = {
     'hold-burst-no-end': (BURST, '&& now_ns < run->until_raw_ns', ''),
-    'hold-burst-large-file': (BURST, 'is_data && run->last_ino == command->ino', 'false && is_data'),
+    'hold-burst-large-file': (BURST, 'is_data && !is_reopened', 'false'),
+    'hold-burst-rewrites': (BURST, 'run->rewrites >= DELEG_BURST_FILES', 'false'),
+    'hold-burst-one-sweep': (BURST, 'sweeps >= BURST_SWEEPS', 'sweeps > 0'),
     'hold-burst-temporary': (BURST, '!remove_file(&run->names, name)', 'true'),
     'hold-burst-dated-backup': (BURST, 'run->dated.count >= BURST_DATED', 'run->dated.count > 0'),
 }

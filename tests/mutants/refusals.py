@@ -10,8 +10,8 @@ BY_TEST = {
         'late-stamp-in-old-log': (CONTENT, 'a->command->keeps_times &&', ''),
     },
     'storaged/core/session/delegations_test': {
-        'late-times-not-of-owners': ('storaged/core/session/hold_dirs.c', 'has_trait(a, HOLD_TIMED)',
-                                     'has_trait(a, HOLD_GUARDING)'),
+        'late-times-not-of-owners': ('storaged/core/session/hold_dirs.c', 'traits & HOLD_TIMED',
+                                     'traits & HOLD_GUARDING'),
     },
     'client/mount/file/files_test': {
         'refused-file-stops-mount': ('client/mount/file/files.c', '!is_refusal &&', ''),

@@ -11,7 +11,7 @@ CLUSTER = {
     'reserve-twice': (RULES, 'ledger->files + reserved->files', 'ledger->files'),
     'reserve-unpaid': (RULES, 'price.grows && can_pay(a->kv, hold, &price);', 'price.grows;'),
     # H10: limits and borders stay as the holder knows them.
-    'reserve-counting': (RULES, 'a->meta.quota_count > 0 && is_counting(a)', 'false'),
+    'reserve-counting': (RULES, 'if (reservations_are_counting(a))', 'if (false)'),
     'reserve-foreign': (RULES, 'a->meta.quota_count > 0 && reservations_has', 'false && reservations_has'),
     'reserve-moved': (RULES, 'command->op != COMMAND_RENAME ||', 'true ||'),
     # H11: a reservation takes room from nobody for long.

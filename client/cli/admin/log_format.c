@@ -254,9 +254,17 @@ static void say_reserve(struct words *words, const struct command *command)
 
 static void say_batch(struct words *words, const struct command *command)
 {
-	say(words, "%zu bytes of changes under hold %" PRIu64 "%s",
+	say(words, "%zu bytes of changes under hold %" PRIu64 "%s%s",
 	    command->data.bytes, command->target,
-	    command->flags & COMMAND_HOLD_END ? ", which ends" : "");
+	    command->flags & COMMAND_HOLD_END ? ", which ends" : "",
+	    command_creates_held(command) ? ", which gains a new file" : "");
+}
+
+static void say_turn(struct words *words, const struct command *command)
+{
+	say(words, "hold %" PRIu64 " %s", command->target,
+	    command->flags & COMMAND_HOLD_SHOWS ? "lets others read"
+						: "is exclusive again");
 }
 
 static void say_recall(struct words *words, const struct command *command)
@@ -499,6 +507,9 @@ static say_fn *const phrases[] = {
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
 	[COMMAND_BATCH] = say_batch,
 	[COMMAND_HOLD_RECALL] = say_recall,
+	[COMMAND_RECALL_TO_READ] = say_recall,
+	[COMMAND_HOLD_TURN] = say_turn,
+	[COMMAND_HOLD_EMPTY] = say_op,
 	[COMMAND_LEASE] = say_lease,
 	[COMMAND_LEASE_RETURN] = say_lease,
 	[COMMAND_OWN] = say_own,

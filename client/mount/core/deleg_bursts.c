@@ -10,6 +10,7 @@
 #define BURST_NS      (50 * NS_PER_MS)
 #define BURST_CHANGES 24u
 #define BURST_DATED   2u
+#define BURST_SWEEPS  2u
 
 #define CREDIT_COMMITS 20
 #define CREDIT_MIN_NS  (50 * NS_PER_MS)
@@ -90,6 +91,7 @@ static bool is_enough(const struct burst_run *run, int64_t now_ns)
 	const bool has_many =
 		run->changes >= BURST_CHANGES ||
 		run->dated.count >= BURST_DATED ||
+		run->rewrites >= DELEG_BURST_FILES ||
 		MAX(run->names.count, run->inodes.count) == DELEG_BURST_FILES;
 
 	return run->changes >= DELEG_BURST_CERTAIN ||
@@ -97,15 +99,23 @@ static bool is_enough(const struct burst_run *run, int64_t now_ns)
 }
 
 void deleg_bursts_note(struct burst_runs *runs, uint64_t key,
-		       const struct command *command, int64_t commit_cost_ns,
-		       int64_t now_ns)
+		       const struct command *command, uint64_t description,
+		       int64_t commit_cost_ns, int64_t now_ns)
 {
 	struct burst_run *run = find_or_begin(runs, key, now_ns);
 	const bool is_data = command->op == COMMAND_WRITE ||
 			     command->op == COMMAND_FALLOCATE;
 
-	if (is_data && run->last_ino == command->ino)
+	const bool is_reopened =
+		is_data && description != run->last_description;
+
+	if (run->last_ino != command->ino)
+		run->rewrites = 0;
+	else if (is_data && !is_reopened)
 		return;
+	run->rewrites += is_reopened;
+	if (is_data)
+		run->last_description = description;
 	run->last_ino =
 		op_class(command->op) == OP_CLASS_NAME ? 0 : command->ino;
 	run->until_raw_ns =
@@ -117,6 +127,22 @@ void deleg_bursts_note(struct burst_runs *runs, uint64_t key,
 		return;
 	count_files(run, command);
 	run->is_burst = is_enough(run, now_ns);
+}
+
+void deleg_bursts_note_sweep(struct burst_runs *runs, uint64_t key,
+			     int64_t now_ns)
+{
+	for (size_t i = 0; i < DELEG_BURST_RUNS; i++)
+		if (lasts(&runs->runs[i], key, now_ns))
+			runs->runs[i].is_burst |=
+				++runs->runs[i].sweeps >= BURST_SWEEPS;
+}
+
+void deleg_bursts_end(struct burst_runs *runs, uint64_t key)
+{
+	for (size_t i = 0; i < DELEG_BURST_RUNS; i++)
+		if (runs->runs[i].key == key)
+			runs->runs[i].until_raw_ns = 0;
 }
 
 uint32_t deleg_bursts_changes(const struct burst_runs *runs, uint64_t key,

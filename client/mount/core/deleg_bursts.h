@@ -14,8 +14,12 @@
  *
  * A name that the run has made and removed again does not count as a file, so a
  * save with temporary and backup files stays below the limits. Writes that
- * continue a file do not count at all, because the write cache serves them as
- * well.
+ * continue a file through one open description do not count at all, because the
+ * write cache serves them as well. But a program that opens one file again and
+ * again waits for each close. Five such rewrites count like five files.
+ *
+ * rm -r and chmod -R keep open the directory whose entries they change, which
+ * no editor does. A second such change is a burst at once.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_BURSTS_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_BURSTS_H
@@ -35,7 +39,12 @@ struct burst_run {
 	/* The inode of the latest change; 0 if that change created, removed or
 	 * renamed a name. */
 	uint64_t last_ino;
+	uint64_t last_description; /* of the latest write */
 	uint32_t changes;
+	/* The writes to last_ino that were the first through their description.
+	 */
+	uint32_t rewrites;
+	uint32_t sweeps; /* the calls of deleg_bursts_note_sweep() */
 	bool is_burst;
 	struct burst_run_files {
 		uint32_t hashes[DELEG_BURST_FILES];
@@ -51,10 +60,19 @@ struct burst_runs {
 
 /* Counts a change in the run of `key`, which is a thread or a directory. Call
  * it once for each change. commit_cost_ns is the estimated duration of a
- * commit, or 0 if unknown. */
+ * commit, or 0 if unknown. `description` identifies the open file description
+ * of a write, and may be 0. */
 void deleg_bursts_note(struct burst_runs *runs, uint64_t key,
-		       const struct command *command, int64_t commit_cost_ns,
-		       int64_t now_ns);
+		       const struct command *command, uint64_t description,
+		       int64_t commit_cost_ns, int64_t now_ns);
+
+/* Call after deleg_bursts_note() if the change is a removal or a change of
+ * attributes, in a directory that the program has open. */
+void deleg_bursts_note_sweep(struct burst_runs *runs, uint64_t key,
+			     int64_t now_ns);
+
+/* Ends the run of `key`, if there is one. */
+void deleg_bursts_end(struct burst_runs *runs, uint64_t key);
 
 /* Returns the number of changes in the present burst of `key`; 0 if `key` is
  * not in a burst. */

@@ -3,7 +3,8 @@
  * of the delegation (deleg_core.h).
  *
  * One request is in flight at a time. The driver sends it as a mutation,
- * without deleg_core_barrier_begin().
+ * without deleg_core_barrier_begin(). The core also gives readers their turns
+ * (deleg_turn.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_FLUSH_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_FLUSH_H
@@ -29,6 +30,17 @@ bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now);
 void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			    enum rfs_err err,
 			    const DistributedFs__FileReply *reply);
+
+/* Only for deleg_core_create.c, whose request carries a batch. The first
+ * function returns true, and sets *parts, if all unsent changes can go into one
+ * such request now. No other batch is then sent until the second function
+ * reports the result. After an error, the parts are sent again. */
+RFS_MUST_USE bool deleg_core_flush_lend(struct deleg_core *core,
+					struct deleg_core_now now,
+					struct bytes *parts);
+void deleg_core_flush_lent(struct deleg_core *core, struct deleg_core_now now,
+			   enum rfs_err err,
+			   const DistributedFs__FileReply *reply);
 
 /* Returns true while the mount must poll for the recall of a directory
  * delegation (recall.h). */

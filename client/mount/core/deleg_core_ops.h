@@ -9,7 +9,7 @@
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_OPS_H
 
-#include "client/mount/core/deleg_core.h"
+#include "client/mount/core/deleg_core_create.h"
 
 /* --- changes --- */
 
@@ -28,6 +28,9 @@ enum deleg_core_step {
 	/* Acquire the change's directory if deleg_core_acquire_pays(); then try
 	 * again. */
 	DELEG_CORE_CHOOSE,
+	/* Begin a delegation without inodes, by an acquire of inode 0; then try
+	 * again. */
+	DELEG_CORE_BEGIN,
 	/* Get more inode numbers by deleg_core_acquire_numbers(); then try
 	 * again. */
 	DELEG_CORE_NUMBERS,
@@ -46,6 +49,9 @@ struct deleg_origin {
 	/* True if the kernel is writing back a locked page. The change then
 	 * must not wait until a directory is acquired. */
 	bool is_background;
+	/* Identifies the open file description through which the change is
+	 * made; 0 if there is none. */
+	uint64_t description;
 	void *request; /* passed to the callback core->save */
 };
 
@@ -71,6 +77,10 @@ struct deleg_core_change {
 	 * A retry must not count it again. */
 	bool is_counted;
 	bool was_offered; /* DELEG_CORE_CHOOSE was returned once */
+	bool has_begun;	  /* DELEG_CORE_BEGIN was returned once */
+	/* After DELEG_CORE_OUTSIDE: if create.data is set, the driver must take
+	 * the steps of deleg_core_create.h. */
+	struct deleg_core_create create;
 	/* After DELEG_CORE_RESERVE: the room in a quota that delegation
 	 * `number` must reserve. */
 	struct reservation lack;
@@ -130,6 +140,10 @@ void deleg_core_leave(struct deleg_core *core);
  */
 void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 			  uint64_t ino);
+
+/* Call before the thread makes a file without a name in `dir`. */
+void deleg_core_note_unnamed(struct deleg_core *core, uint64_t dir,
+			     int32_t thread);
 
 /* --- reads --- */
 

@@ -1,4 +1,4 @@
-/* Keeps the delegated tree as records of storaged/core, plus four kinds of
+/* Keeps the delegated tree as records of storaged/core, plus five kinds of
  * records that only the mount has. */
 #include "client/mount/core/deleg_tree.h"
 
@@ -26,6 +26,8 @@
 #define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
 /* Marks an inode that was overwritten or truncated in the mount's copy. */
 #define KEY_CUT ((enum key_kind)0xf4)
+/* Marks a file that has joined the delegation without its directory. */
+#define KEY_LOOSE ((enum key_kind)0xf5)
 
 #define SEAMS_MAX 4u
 #define GONE_MAX  4096u
@@ -53,9 +55,9 @@ struct adopted {
 	 * has cached from earlier versions are out of date. */
 	uint64_t version;
 	/* The value of deleg_tree.link_era when the attributes were copied; 0
-	 * if the file had only one name. Once deleg_tree.link_era is higher,
-	 * the copied link count may be wrong, so the attributes are no longer
-	 * used. */
+	 * if the file had only one name and was not loose. Once
+	 * deleg_tree.link_era is higher, the copied link count may be wrong, so
+	 * the attributes are no longer used. */
 	uint64_t link_era;
 	/* The smallest size that the file has had since its attributes were
 	 * copied from the cluster. Below this offset, a range without data in
@@ -324,13 +326,25 @@ static void save_adopted(struct deleg_tree *tree, uint64_t ino,
 	       (struct bytes){(const uint8_t *)adopted, sizeof(*adopted)});
 }
 
+bool deleg_tree_is_loose(struct deleg_tree *tree, uint64_t ino)
+{
+	struct bytes value;
+	struct key key;
+
+	return kv_get(&tree->kv, key_number(&key, KEY_LOOSE, ino), &value) ==
+	       RFS_ERR_OK;
+}
+
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms)
 {
 	const struct adopted adopted = {
 		.number = ++tree->adoption_count,
 		.version = attr->version,
-		.link_era = attr->nlink > 1 ? tree->link_era : 0,
+		.link_era =
+			attr->nlink > 1 || deleg_tree_is_loose(tree, attr->ino)
+				? tree->link_era
+				: 0,
 		.old_bytes = attr->size,
 		.old_allocated_bytes = MIN(attr->blocks * 512, attr->size),
 		.peak_bytes = attr->blocks * 512,
@@ -551,6 +565,20 @@ static void add_file(struct deleg_tree *tree, const struct inode *inode)
 		kv_put(&tree->kv, key_number(&key, KEY_SYMLINK, inode->ino),
 		       ANY);
 	put_away(tree, inode->ino, 0);
+}
+
+void deleg_tree_add_loose(struct deleg_tree *tree,
+			  const struct raftfs_attr *attr, struct bytes terms)
+{
+	struct inode inode = inode_of(attr);
+	struct key key;
+
+	tree->room.has_user_quotas |=
+		hold_terms_adopt(&tree->kv, terms, &inode);
+	tree->room.has_dir_quotas |= inode.quota != 0;
+	add_file(tree, &inode);
+	kv_put(&tree->kv, key_number(&key, KEY_LOOSE, attr->ino), ANY);
+	deleg_tree_adopt(tree, attr, terms);
 }
 
 void deleg_tree_add_name(struct deleg_tree *tree, uint64_t dir,

@@ -79,6 +79,13 @@ bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
  * file is not adopted. */
 uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
+/* Adds and adopts a "loose" file: a new file that has joined the delegation
+ * without its directory (H28). Any removal or rename outside the delegation may
+ * concern that file, so deleg_tree_disown_linked() ends its adoption too. */
+void deleg_tree_add_loose(struct deleg_tree *tree,
+			  const struct raftfs_attr *attr, struct bytes terms);
+bool deleg_tree_is_loose(struct deleg_tree *tree, uint64_t ino);
+
 /* Lets a file whose content is in this copy grow beyond
  * DELEG_TREE_FILE_BYTES_MAX. Call it before deleg_tree_judge() for a write at
  * the file's end. The file is then "streamed": the copy keeps its attributes,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/convert.h"
 #include "client/lib/session.h"
 #include "client/lib/window.h"
 #include "client/mount/core/deleg_core_flush.h"
@@ -484,6 +485,8 @@ static bool run_change(struct deleg_state *deleg, struct raftfs *fs,
 			deleg_acquire_room(deleg, fs, change);
 		else if (step == DELEG_CORE_ROOM)
 			deleg_deposit_ask_room(deleg, fs);
+		else if (step == DELEG_CORE_BEGIN)
+			deleg_acquire_nothing(deleg, fs);
 		else if (step == DELEG_CORE_ADOPT)
 			deleg_acquire_file(deleg, fs, change->wanted);
 		else
@@ -502,6 +505,41 @@ static enum rfs_err check(const struct command *command)
 	return command_check(&whole);
 }
 
+/* Sends a create with the unsent changes (H28). Returns false if the caller
+ * must send a plain create. */
+static bool create_loose(struct deleg_state *deleg, struct raftfs *fs,
+			 struct deleg_core_change *change, enum rfs_err *err)
+{
+	const struct command *command = change->command;
+	struct raftfs sending = *fs;
+	struct raftfs_attr attr = {.ino = 0};
+	struct call call;
+
+	sending.saved = change->origin.request;
+	sending.fence = change->origin.fence;
+	deleg_state_call_init(&call);
+	call.request.op = DISTRIBUTED_FS__FILE_OP__OP_CREATE;
+	call.request.ino = command->ino;
+	call.request.name = (ProtobufCBinaryData){
+		command->name.bytes, (uint8_t *)command->name.data};
+	deleg_core_create_request(&change->create, &call.request);
+	*err = session_run(&sending, &call);
+	if (*err == RFS_ERR_OK)
+		convert_stat(call.reply->attr, &attr);
+	deleg_state_lock(deleg);
+	const bool is_over = deleg_core_create_heard(
+		&deleg->core, deleg_state_now(deleg), &change->create, *err,
+		call.reply, &attr);
+
+	if (is_over)
+		deleg_core_leave(&deleg->core);
+	deleg_state_unlock(deleg);
+	call_fini(&call);
+	if (*err == RFS_ERR_OK && change->attr != NULL)
+		*change->attr = attr;
+	return is_over;
+}
+
 bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
 		  const struct command *command, struct deleg_origin origin,
 		  struct raftfs_attr *attr, enum rfs_err *err)
@@ -512,7 +550,9 @@ bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
 	if (!deleg->is_enabled)
 		return false;
 	*err = check(command);
-	return *err != RFS_ERR_OK || run_change(deleg, fs, &change, err);
+	return *err != RFS_ERR_OK || run_change(deleg, fs, &change, err) ||
+	       (change.create.data != NULL &&
+		create_loose(deleg, fs, &change, err));
 }
 
 void deleg_leave(struct deleg_state *deleg)
@@ -542,6 +582,14 @@ void deleg_send_away(struct deleg_state *deleg, uint64_t ino)
 	deleg_state_lock(deleg);
 	deleg_core_send_away(&deleg->core, deleg_state_now(deleg), ino);
 	files_bypass(deleg->files, ino);
+	deleg_state_unlock(deleg);
+}
+
+void deleg_note_unnamed(struct deleg_state *deleg, const struct raftfs *fs,
+			uint64_t dir)
+{
+	deleg_state_lock(deleg);
+	deleg_core_note_unnamed(&deleg->core, dir, fs->asker.thread);
 	deleg_state_unlock(deleg);
 }
 

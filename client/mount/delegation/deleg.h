@@ -85,6 +85,10 @@ bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
  * the cluster can carry out. */
 void deleg_send_away(struct deleg_state *deleg, uint64_t ino);
 
+/* Call before the cluster makes a file without a name in `dir`. */
+void deleg_note_unnamed(struct deleg_state *deleg, const struct raftfs *fs,
+			uint64_t dir);
+
 /* The functions from here to deleg_list() answer from the mount's copy of the
  * delegated directories. If they return false, ask the cache or the cluster. */
 bool deleg_lookup(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client/lib/convert.h"
+#include "client/lib/look.h"
 #include "client/mount/base/caller.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -116,10 +117,13 @@ static uint32_t count_descended(struct inodes *inodes, pid_t thread,
 }
 
 static bool pays(struct deleg_state *deleg, pid_t thread,
-		 const struct command *command, struct deleg_core_goal *goal)
+		 const struct deleg_core_change *change,
+		 struct deleg_core_goal *goal)
 {
+	const struct command *command = change->command;
 	struct deleg_core_visit visit = {
 		.command = command,
+		.description = change->origin.description,
 		.path.process = caller_process(thread),
 		.thread = thread,
 		.is_open = files_is_open(deleg->files, command->ino)};
@@ -152,7 +156,7 @@ bool deleg_acquire_choose(struct deleg_state *deleg, pid_t thread,
 						     : change->command->ino);
 
 	*goal = (struct deleg_core_goal){.ino = dir};
-	const bool does_pay = pays(deleg, thread, change->command, goal);
+	const bool does_pay = pays(deleg, thread, change, goal);
 
 	/* The target of a link may have left that directory. */
 	if (is_needed) {
@@ -207,6 +211,25 @@ static void read_page(struct deleg_state *deleg, struct raftfs *fs,
 	deleg_core_acquire_read(acquire, err, &page);
 }
 
+static void probe(struct deleg_state *deleg, struct raftfs *fs,
+		  struct deleg_core_acquire *acquire)
+{
+	struct raftfs_page page = {.reply = NULL};
+	struct deleg_core_answer answer = {
+		.err = look_held_page(fs, acquire->goal.ino, acquire->number,
+				      &page)};
+
+	answer.reply = page.reply;
+	if (answer.err == RFS_ERR_OK)
+		convert_stat(answer.reply->attr, &answer.attr);
+	if (deleg_core_acquire_probed(acquire, &answer)) {
+		cache_keep_page(deleg->cache, acquire->goal.ino, &page);
+		deleg_core_acquire_read(acquire, RFS_ERR_OK, &page);
+	} else if (answer.err == RFS_ERR_OK) {
+		raftfs_page_free(&page);
+	}
+}
+
 /* False: there is no more step. */
 static bool take_step(struct deleg_state *deleg, struct raftfs *fs,
 		      struct deleg_core_acquire *acquire)
@@ -224,6 +247,8 @@ static bool take_step(struct deleg_state *deleg, struct raftfs *fs,
 	call.mutation = call.first = step == DELEG_CORE_ACQUIRE_SEND;
 	if (step == DELEG_CORE_ACQUIRE_SEND || step == DELEG_CORE_ACQUIRE_ASK)
 		send_request(fs, acquire, &call);
+	else if (step == DELEG_CORE_ACQUIRE_PROBE)
+		probe(deleg, fs, acquire);
 	else if (step == DELEG_CORE_ACQUIRE_READ)
 		read_page(deleg, fs, acquire);
 	call_fini(&call);
@@ -269,6 +294,14 @@ bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
 	while ((acquired = take(deleg, fs, goal)) == DELEG_CORE_SOON)
 		usleep(SOON_US);
 	return acquired == DELEG_CORE_HELD;
+}
+
+void deleg_acquire_nothing(struct deleg_state *deleg, struct raftfs *fs)
+{
+	if (!fs->shared->channel.node_stops)
+		(void)deleg_acquire_take(
+			deleg, fs,
+			(struct deleg_core_goal){.skips_numbers = true});
 }
 
 void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,

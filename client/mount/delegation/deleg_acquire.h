@@ -22,6 +22,10 @@ bool deleg_acquire_choose(struct deleg_state *deleg, pid_t thread,
 bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_goal goal);
 
+/* Begins a delegation without inodes (the step DELEG_CORE_BEGIN). Call it
+ * without deleg->lock. */
+void deleg_acquire_nothing(struct deleg_state *deleg, struct raftfs *fs);
+
 /* Copies the attributes of a file in a delegated directory from the cluster
  * into the mount's copy (the step DELEG_CORE_ADOPT). Call it without
  * deleg->lock. */

@@ -11,6 +11,7 @@
 #include "client/mount/lease/gate.h"
 #include "common/treehash.h"
 #include "proto/file_op.h"
+#include "proto/request_fields.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -46,10 +47,10 @@ void own_after_command(struct leases *leases, const struct call *call)
 	if (!is_batch && !file_op_has(call->request.op, FILE_OP_CHANGES_INODE))
 		return;
 	leases_lock(leases);
-	if (is_batch)
+	if (is_batch || request_joined_hold(&call->request) != 0)
 		lessee_sent_batch(
 			leases->lessee, index,
-			call->err == RFS_ERR_OK &&
+			is_batch && call->err == RFS_ERR_OK &&
 				(call->request.flags & COMMAND_HOLD_END));
 	for (size_t i = 0; i < 2 && inos[i] != 0 && !is_batch; i++)
 		lessee_change_end(leases->lessee, treehash_inode(inos[i]),

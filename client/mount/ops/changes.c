@@ -151,10 +151,13 @@ static struct deleg_origin origin_of(const struct change *change)
 {
 	struct locks *locks = &change->mount->locks;
 	const uint64_t of_file = locks_session(locks, change->command.ino);
+	const struct handle *handle =
+		change->open != NULL ? change->open->object : NULL;
 
 	return (struct deleg_origin){
 		.fence = of_file != 0 ? of_file : change->fence,
 		.is_background = change->fi != NULL && change->fi->writepage,
+		.description = handle != NULL ? handle->number : 0,
 		.request = change->saved,
 	};
 }
@@ -201,6 +204,9 @@ static enum rfs_err delegation_or_node(struct change *change)
 			       : at_node(change);
 	case CHANGE_NODE_ONLY:
 		deleg_send_away(deleg, command->ino);
+		return at_node(change);
+	case CHANGE_UNNAMED:
+		deleg_note_unnamed(deleg, change->fs, command->ino);
 		return at_node(change);
 	case CHANGE_NAMES:
 	case CHANGE_ATTRIBUTES:

@@ -26,6 +26,9 @@ enum change_route {
 	 * node. It also removes the inode from its local copy of the delegated
 	 * directories. */
 	CHANGE_NODE_ONLY,
+	/* The node makes a file without a name. Its directory does not change,
+	 * and stays delegated. */
+	CHANGE_UNNAMED,
 };
 
 /* The reply after a success. The comments name the fields of struct change that

@@ -398,6 +398,8 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_HOLD_RECALL:
+	case COMMAND_RECALL_TO_READ:
+	case COMMAND_HOLD_EMPTY:
 	case COMMAND_ADMIT_REMOVALS:
 	case COMMAND_AWAIT_HOLDER:
 	case COMMAND_LEASE:
@@ -443,6 +445,11 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_HOLD:
 		/* The holder can then change files without an entry. */
 		limbo->everything = true;
+		return;
+	case COMMAND_HOLD_TURN:
+		/* The end of the readers' turn is like a HOLD. */
+		limbo->everything |=
+			!(limbo->command.flags & COMMAND_HOLD_SHOWS);
 		return;
 	case COMMAND_HOLD_FILE:
 		touch(limbo, limbo->command.ino, TOUCH_ALL);

@@ -66,6 +66,12 @@ static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 		leases_recall(a, hold, wanted);
 		return true;
 	}
+	if (hold->only_readers) {
+		hold->only_readers = false;
+		hold->wanted = wanted;
+		hold_records_save(a, hold);
+		a->effects->holds_recalled = true;
+	}
 	if (hold->recalled) {
 		if (a->ts_ns - hold->heard_ts_ns <= DELEGATIONS_SILENCE_NS)
 			return true;
@@ -213,6 +219,8 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_ACCESSED: /* the read itself was checked */
 	case COMMAND_HOLD:     /* checked in hold_dirs.c */
 	case COMMAND_HOLD_UNUSED:
+	case COMMAND_HOLD_EMPTY:
+	case COMMAND_HOLD_TURN:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
@@ -303,6 +311,45 @@ enum rfs_err delegations_recall(struct apply *a)
 	const struct hold_run run = {ino, ino ? ino : UINT64_MAX - 1};
 
 	a->result->value = a->meta.hold_count && claim(a, &run);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err delegations_recall_to_read(struct apply *a)
+{
+	const uint64_t ino = a->command->target;
+	struct hold hold = {.number = 0};
+
+	while (next_in_way(a->kv, 0, &(struct hold_run){ino, ino}, &hold)) {
+		const bool is_first = !hold.recalled && !hold.of_files;
+
+		if (hold.is_shown ||
+		    (hold.only_readers &&
+		     a->ts_ns - hold.heard_ts_ns < DELEGATIONS_TURN_SILENCE_NS))
+			continue;
+		if (recall(a, &hold, ino) && is_first) {
+			hold.only_readers = true;
+			hold_records_save(a, &hold);
+		}
+	}
+	return RFS_ERR_OK;
+}
+
+/* Answers from the readers' turn may be cached, so the end of that turn
+ * outdates all caches, as the grant of a delegation does. */
+enum rfs_err delegations_take_turn(struct apply *a)
+{
+	const struct command *command = a->command;
+	struct hold hold;
+
+	if (!find_hold(a->kv, command->target, &hold) ||
+	    hold.session != command->session || hold.failed)
+		return RFS_ERR_HOLD_LOST;
+	hold.is_shown = command->flags & COMMAND_HOLD_SHOWS;
+	if (hold.is_shown && hold.only_readers)
+		hold.recalled = hold.only_readers = false;
+	hold_records_save(a, &hold);
+	a->effects->holds_recalled |= hold.is_shown;
+	a->effects->changed_all |= !hold.is_shown;
 	return RFS_ERR_OK;
 }
 
@@ -425,6 +472,8 @@ void delegations_did(struct apply *a, uint64_t hold, uint64_t done)
 
 void delegations_end(struct apply *a, uint64_t hold)
 {
+	/* Readers wait at their nodes for this event. */
+	a->effects->holds_recalled |= delegations_only_readers(a->kv, hold);
 	hold_records_end(a, hold);
 	reservation_release_all(a->kv, hold);
 }
@@ -520,17 +569,24 @@ bool delegations_older(struct kv *kv, uint64_t index)
 	return next_hold(kv, &hold) && hold.number <= index;
 }
 
-static bool find_intact(struct kv *kv, uint64_t session, uint64_t ino,
-			struct delegations_obstacle *found)
+static bool find_intact(struct kv *kv, const struct delegations_ask *ask,
+			uint64_t ino, struct delegations_obstacle *found)
 {
+	const struct hold_run run = {ino, ino};
 	struct hold hold = {.number = 0};
 
-	if (!next_in_way(kv, session, &(struct hold_run){ino, ino}, &hold))
-		return false;
+	do {
+		if (!next_in_way(kv, ask->session, &run, &hold))
+			return false;
+	} while (hold.is_shown && ask->only_reads);
+	const bool is_recalled = hold.recalled && !hold.only_readers;
+
 	*found = (struct delegations_obstacle){
 		.ino = ino,
 		.guardian = hold.guards ? hold.session : 0,
-		.is_recalled = hold.recalled,
+		.is_recalled = is_recalled,
+		.may_show = !is_recalled && !hold.of_files,
+		.is_turn_asked = hold.only_readers,
 	};
 	return true;
 }
@@ -554,8 +610,7 @@ bool delegations_find(struct kv *kv, const struct delegations_ask *ask,
 
 	concerned(kv, ask, inos);
 	for (size_t i = 0; i < CONCERNED; i++)
-		if (inos[i] != 0 &&
-		    find_intact(kv, ask->session, inos[i], found))
+		if (inos[i] != 0 && find_intact(kv, ask, inos[i], found))
 			return true;
 	for (size_t i = 0; i < CONCERNED; i++)
 		if (inos[i] != 0 &&
@@ -580,4 +635,11 @@ uint64_t delegations_recalled(struct kv *kv, uint64_t session, uint64_t *wanted)
 	 * may have been lost. */
 	*wanted = 0;
 	return guards_find(kv, session);
+}
+
+bool delegations_only_readers(struct kv *kv, uint64_t hold)
+{
+	struct hold found;
+
+	return find_hold(kv, hold, &found) && found.only_readers;
 }

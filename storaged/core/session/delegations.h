@@ -7,7 +7,10 @@
  * states of a hold:
  *
  *	none -> held      HOLD (hold_dirs.h)
- *	held -> recalled  another session's command, or a RECALL for its read
+ *	held -> recalled  another session's command, or a recall for its read
+ *	held -> shown     HOLD_TURN with HOLD_SHOWS: other sessions may read,
+ *	                  and a recall by readers alone is over (H27)
+ *	shown -> held     HOLD_TURN without that flag
  *	any  -> none      BATCH with HOLD_END, the end of the session, or
  *	                  silence for DELEGATIONS_SILENCE_NS after a recall
  *
@@ -54,6 +57,10 @@
  * log time. */
 #define DELEGATIONS_SILENCE_NS INT64_C(12000000000)
 
+/* A recall by readers becomes an ordinary recall if they ask again after the
+ * holder has been silent for this long. */
+#define DELEGATIONS_TURN_SILENCE_NS INT64_C(900000000)
+
 /* Returns how long a mount may rely on a delegation with HOLD_LEASED, by the
  * mount's CLOCK_MONOTONIC_RAW (H8). The time begins when the mount sends the
  * command that makes the delegation, or a batch that is then applied.
@@ -83,6 +90,10 @@ void delegations_enter_epoch(struct apply *a);
 enum rfs_err delegations_take_numbers(struct apply *a);
 enum rfs_err delegations_recall(struct apply *a);
 
+/* These apply COMMAND_RECALL_TO_READ and COMMAND_HOLD_TURN. */
+enum rfs_err delegations_recall_to_read(struct apply *a);
+enum rfs_err delegations_take_turn(struct apply *a);
+
 /* Applies COMMAND_AWAIT_HOLDER. */
 enum rfs_err delegations_note_reader(struct apply *a);
 
@@ -94,6 +105,7 @@ struct delegations_ask {
 	struct bytes name;
 	uint64_t target;
 	struct bytes target_name;
+	bool only_reads; /* then a shown delegation is not in the way */
 };
 struct delegations_ask delegations_ask_of(const struct command *command);
 
@@ -103,7 +115,10 @@ struct delegations_obstacle {
 	/* The holder's session if the wait has no time limit, because the
 	 * delegation guards its inodes (guards.h). Otherwise 0. */
 	uint64_t guardian;
-	bool is_recalled;
+	bool is_recalled; /* its holder must return it */
+	/* It is a directory delegation whose holder may still give readers a
+	 * turn. is_turn_asked says that they have asked for one. */
+	bool may_show, is_turn_asked;
 	bool has_lapsed; /* only its guard is left */
 };
 
@@ -196,6 +211,9 @@ void delegations_end_session(struct apply *a, uint64_t session);
  * inode that another session wants, or 0 for no particular inode. */
 RFS_MUST_USE uint64_t delegations_recalled(struct kv *kv, uint64_t session,
 					   uint64_t *wanted);
+
+/* Returns true if only readers wait for the recalled delegation `hold`. */
+RFS_MUST_USE bool delegations_only_readers(struct kv *kv, uint64_t hold);
 
 /* Call this before a session is ended by force. The session's mount may still
  * answer programs from its own copy of the delegated inodes (H8, Q6). So the

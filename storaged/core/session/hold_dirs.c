@@ -404,16 +404,16 @@ static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 	return is_locked ? RFS_ERR_LOCKED : RFS_ERR_OK;
 }
 
-static uint64_t begin_hold(struct apply *a)
+static uint64_t begin_hold(struct apply *a, uint32_t traits)
 {
 	const struct hold hold = {
 		.number = a->index,
 		.session = a->command->session,
-		.leased = has_trait(a, HOLD_LEASED),
-		.lapses = has_trait(a, HOLD_LAPSING),
-		.is_whole = has_trait(a, HOLD_WHOLE),
-		.guards = has_trait(a, HOLD_GUARDING),
-		.began_file_ns = has_trait(a, HOLD_TIMED) ? a->file_ns : 0,
+		.leased = traits & HOLD_LEASED,
+		.lapses = traits & HOLD_LAPSING,
+		.is_whole = traits & HOLD_WHOLE,
+		.guards = traits & HOLD_GUARDING,
+		.began_file_ns = traits & HOLD_TIMED ? a->file_ns : 0,
 	};
 
 	a->meta.hold_count++;
@@ -444,7 +444,9 @@ enum rfs_err hold_dirs_take(struct apply *a)
 		take_around(a, command->target, &dir, true);
 	if (err)
 		return err;
-	const uint64_t hold = command->target ? command->target : begin_hold(a);
+	const uint64_t hold = command->target
+				      ? command->target
+				      : begin_hold(a, command->hold_traits);
 
 	add_to_hold(a, hold, &dir, &takings);
 	if (has_trait(a, HOLD_TREE) && takings.cookie == 0)
@@ -452,5 +454,13 @@ enum rfs_err hold_dirs_take(struct apply *a)
 	a->effects->changed_all = true;
 	a->result->value = takings.cookie;
 	apply_answer(a, &dir);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err hold_dirs_begin_empty(struct apply *a)
+{
+	const bool guards = a->command->flags & COMMAND_HOLD_GUARDS;
+
+	(void)begin_hold(a, HOLD_UP_TO(guards ? HOLD_GUARDING : HOLD_TIMED));
 	return RFS_ERR_OK;
 }

@@ -27,6 +27,9 @@
  * delegation (command.h). */
 enum rfs_err hold_dirs_take(struct apply *a);
 
+/* Applies COMMAND_HOLD_EMPTY. */
+enum rfs_err hold_dirs_begin_empty(struct apply *a);
+
 /* Returns true if the delegation `hold` includes this directory and all its
  * files. Always returns false for a directory with more than
  * DELEGATIONS_NAMES_MAX names. */

@@ -7,9 +7,13 @@
 
 /* The most records of an ended delegation or lease that one log entry removes.
  */
-#define REAP_BUSY   16u
-#define HOLD_BYTES  33u
-#define BEGAN_BYTES 8u /* appended unless began_file_ns is 0 */
+#define REAP_BUSY  16u
+#define HOLD_BYTES 33u
+/* began_file_ns and the bits of a turn follow, as far as they are not 0. */
+#define BEGAN_BYTES  8u
+#define TURN_BYTES   1u
+#define ONLY_READERS 1u
+#define SHOWN	     2u
 
 /* Bits of the flags byte in a stored struct hold. */
 #define RECALLED 1u
@@ -33,7 +37,8 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	struct reader r;
 
 	if (value.bytes != HOLD_BYTES &&
-	    value.bytes != HOLD_BYTES + BEGAN_BYTES)
+	    value.bytes != HOLD_BYTES + BEGAN_BYTES &&
+	    value.bytes != HOLD_BYTES + BEGAN_BYTES + TURN_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
 	hold->number = number;
@@ -55,12 +60,18 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	hold->done = reader_u64le(&r);
 	hold->began_file_ns =
 		reader_left(&r) > 0 ? (int64_t)reader_u64le(&r) : 0;
+	const uint8_t turn = reader_left(&r) > 0 ? reader_u8(&r) : 0;
+
+	hold->only_readers = turn & ONLY_READERS;
+	hold->is_shown = turn & SHOWN;
 	return RFS_ERR_OK;
 }
 
 void hold_records_save(struct apply *a, const struct hold *hold)
 {
-	uint8_t image[HOLD_BYTES + BEGAN_BYTES];
+	const uint8_t turn = (uint8_t)((hold->only_readers ? ONLY_READERS : 0) |
+				       (hold->is_shown ? SHOWN : 0));
+	uint8_t image[HOLD_BYTES + BEGAN_BYTES + TURN_BYTES];
 	struct key key;
 	struct writer w;
 
@@ -79,8 +90,10 @@ void hold_records_save(struct apply *a, const struct hold *hold)
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
 	writer_u64le(&w, hold->done);
-	if (hold->began_file_ns != 0)
+	if (hold->began_file_ns != 0 || turn != 0)
 		writer_u64le(&w, (uint64_t)hold->began_file_ns);
+	if (turn != 0)
+		writer_u8(&w, turn);
 	kv_put(a->kv, key_number(&key, KEY_HOLD, hold->number),
 	       (struct bytes){image, writer_bytes(&w)});
 }

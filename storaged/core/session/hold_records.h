@@ -26,6 +26,12 @@ struct hold {
 	 * the leased inodes that the session waits to change. */
 	bool waits;
 	bool recalled;
+	/* Only readers wait for the recall, so the holder may give them a turn
+	 * instead of returning the delegation. Implies `recalled`. */
+	bool only_readers;
+	/* It is the readers' turn: the holder has no unsent change, and makes
+	 * none. So other sessions may read (H27). */
+	bool is_shown;
 	/* True for a delegation that is guaranteed to last at least
 	 * delegations_lease_ns(). */
 	bool leased;

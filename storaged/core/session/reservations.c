@@ -13,14 +13,12 @@
 
 /* --- which directories may be delegated while quotas exist --- */
 
-/* Returns true while existing files are still being added to some quota's
- * usage. No delegation is granted then, because that counting raises the usage
- * without checking the limit, and moves inodes to other quotas. */
-static bool is_counting(const struct apply *a)
+bool reservations_are_counting(const struct apply *a)
 {
-	return !a->meta.bounded || deferred_has(a->kv, DEFERRED_DIR) ||
-	       deferred_has(a->kv, DEFERRED_USER) ||
-	       deferred_has(a->kv, DEFERRED_RECOUNT);
+	return a->meta.quota_count > 0 &&
+	       (!a->meta.bounded || deferred_has(a->kv, DEFERRED_DIR) ||
+		deferred_has(a->kv, DEFERRED_USER) ||
+		deferred_has(a->kv, DEFERRED_RECOUNT));
 }
 
 struct search {
@@ -72,7 +70,7 @@ enum rfs_err reservations_admit_hold(struct apply *a)
 		return RFS_ERR_OK;
 	if (dir.size_bytes > names_max)
 		return refuse(a, RESERVATIONS_TOO_MANY_NAMES);
-	if (a->meta.quota_count > 0 && is_counting(a))
+	if (reservations_are_counting(a))
 		return refuse(a, RESERVATIONS_COUNTING);
 	if (a->meta.quota_count > 0 &&
 	    reservations_has_foreign_file(a->kv, &dir,

@@ -92,4 +92,9 @@ RFS_MUST_USE enum rfs_err reservations_admit_move(struct apply *a);
  * Recalls the delegations that have reserved room there. */
 void reservations_recall(struct apply *a);
 
+/* Returns true while existing files are still being added to some quota's
+ * usage. No delegation is granted then, because that counting raises the usage
+ * without checking the limit, and moves inodes to other quotas. */
+RFS_MUST_USE bool reservations_are_counting(const struct apply *a);
+
 #endif

@@ -111,9 +111,11 @@ static enum rfs_err repeat_answer(struct apply *a, bool *answered)
 /* Returns true if the recorded answer to this operation may be repeated after
  * its session has expired. Answers about locks, leases and delegations may not,
  * because those have ended with the session. */
-static bool outlasts_session(enum command_op op)
+static bool outlasts_session(const struct command *command)
 {
-	return op_class(op) == OP_CLASS_NAME ||
+	const enum command_op op = command->op;
+
+	return command_creates_held(command) || op_class(op) == OP_CLASS_NAME ||
 	       op_class(op) == OP_CLASS_INODE || op_class(op) == OP_CLASS_XATTR;
 }
 
@@ -122,7 +124,7 @@ static enum rfs_err answer_expired(struct apply *a, bool *answered)
 	const struct command *command = a->command;
 	struct expired expired;
 
-	if (!outlasts_session(command->op) ||
+	if (!outlasts_session(command) ||
 	    !expired_find(a->kv, command->session, &expired) ||
 	    command->seq < expired.floor)
 		return RFS_ERR_NO_SESSION;

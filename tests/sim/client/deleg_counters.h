@@ -11,6 +11,11 @@
 	X(HELD_ANSWERS, "answers from a held tree", true)                      \
 	X(HOLDS_RECALLED, "recalls of a hold in use", true)                    \
 	X(STRAY_HOLDS_RECALLED, "recalls of a hold not in use", false)         \
+	X(READERS_TURNS, "turns that a holder gave to readers", true)          \
+	X(TURNS_ENDED, "holds that went on after such a turn", true)           \
+	X(LOOSE_FILES, "files that joined a hold alone", true)                 \
+	X(CREATES_WITH_PARTS, "such creates that carried changes", false)      \
+	X(CREATES_REFUSED, "such creates that failed", false)                  \
 	X(HOLD_LEASES_OVER, "leases of holds that ran out", true)              \
 	X(BATCHES_REPEATED, "batches repeated by a holder", true)              \
 	X(DEPOSITS, "held writes stored as chunks", false)                     \

@@ -200,6 +200,18 @@ bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 	return false;
 }
 
+static void check_turn(const struct deleg_mount *mount, struct kv *kv)
+{
+	const struct deleg_core *core = &mount->core;
+	struct hold hold;
+
+	if (core->number != 0 && !outbox_is_empty(&core->outbox) &&
+	    hold_records_find(kv, core->number, &hold) && hold.is_shown)
+		world_violate(world_of(mount), 0, "shown-unsent",
+			      "%s has unsent changes while others may read",
+			      name_of(mount));
+}
+
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 {
 	const struct deleg_core *core = &mount->core;
@@ -207,6 +219,7 @@ void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 	uint64_t wanted;
 	const uint64_t number = delegations_recalled(kv, session, &wanted);
 
+	check_turn(mount, kv);
 	if (number == 0 || listener_is_awake(&mount->listener) ||
 	    core->stopping || core->is_acquiring ||
 	    number == core->to_return.number ||
@@ -318,7 +331,8 @@ static void record_stop(const struct deleg_mount *mount, uint64_t hold)
 	for (uint32_t i = 0; i < DELEG_DIRS; i++) {
 		const struct hold_run run = {group->dirs[i], group->dirs[i]};
 
-		if (hold_records_overlap(&kv, hold, &run))
+		if (hold_records_overlap(&kv, hold, &run) ||
+		    mount->loose_holds[i] == hold)
 			stop.dirs[i] = group->dirs[i];
 	}
 	port_node_end_read(world_of(mount), node, &kv);
@@ -636,6 +650,10 @@ static void on_flushed(void *ctx, struct call *call)
 	struct deleg_mount *mount = ctx;
 
 	check_loss(mount, call->err);
+	if (call->request.op == OP(HOLD_TURN) && call->err == RFS_ERR_OK)
+		world_cover(world_of(mount), call->request.flags != 0
+						     ? COVER_READERS_TURNS
+						     : COVER_TURNS_ENDED);
 	if (call->err == RFS_ERR_NOT_STORED)
 		world_cover(world_of(mount), COVER_RECEIPTS_VOID);
 	if (!maybe_restart(mount))
@@ -662,6 +680,7 @@ static bool maybe_lapse(struct deleg_mount *mount)
 	if (!mount->group->stalls || core->state != DELEG_CORE_ENDING ||
 	    core->is_late || core->number != mount->lapsing_hold ||
 	    outbox_is_empty(&core->outbox) ||
+	    core->flight.kind == DELEG_CORE_SENT_CREATE ||
 	    !world_chance(world_of(mount), 0.3))
 		return false;
 	struct call *call = deleg_core_call(mount);
@@ -864,9 +883,6 @@ static void on_acquire_answer(void *ctx, struct call *call)
 
 	if (call->err == RFS_ERR_OK)
 		convert_stat(call->reply->attr, &answer.attr);
-	if (call->err == RFS_ERR_OK && !call->mutation &&
-	    !op->acquire.goal.is_file && call->reply->terms.len > 0)
-		world_cover(world_of(op->mount), COVER_HELD_AHEAD);
 	if (call->err == RFS_ERR_OK && call->mutation)
 		note_start(op->mount, call->reply);
 	deleg_core_acquire_heard(&op->acquire, &answer);
@@ -899,6 +915,33 @@ static void on_page(void *ctx, struct call *call)
 	step_acquire(op);
 }
 
+static void on_probed(void *ctx, struct call *call)
+{
+	struct deleg_core_answer answer = {.err = call->err,
+					   .reply = call->reply};
+	struct deleg_op *op = ctx;
+
+	if (call->err == RFS_ERR_OK)
+		convert_stat(call->reply->attr, &answer.attr);
+	if (!deleg_core_acquire_probed(&op->acquire, &answer)) {
+		step_acquire(op);
+		return;
+	}
+	world_cover(world_of(op->mount), COVER_HELD_AHEAD);
+	on_page(op, call);
+}
+
+static struct call *page_call(const struct deleg_op *op)
+{
+	struct call *call = library_call(op->mount->library, OP(READDIR));
+
+	call->request.ino = op->acquire.goal.ino;
+	call->request.cookie = op->acquire.cookie;
+	call->request.count = PAGE_ENTRIES;
+	call->request.flags = DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
+	return call;
+}
+
 static void end_acquire(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
@@ -906,6 +949,7 @@ static void end_acquire(struct deleg_op *op)
 	const enum deleg_core_acquired acquired =
 		deleg_core_acquire_end(&mount->core, now_of(mount), acquire,
 				       library_session(mount->library));
+	const bool is_dir = !acquire->goal.is_file && acquire->goal.ino != 0;
 
 	world_trace(world_of(mount), 0, "%s %s %" PRIu64 " under %" PRIu64,
 		    name_of(mount),
@@ -914,7 +958,7 @@ static void end_acquire(struct deleg_op *op)
 	if (acquired == DELEG_CORE_HELD)
 		world_cover(world_of(mount),
 			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
-	if (acquired == DELEG_CORE_HELD && !acquire->goal.is_file)
+	if (acquired == DELEG_CORE_HELD && is_dir)
 		deleg_history_took(mount->group->history, mount->core.number,
 				   acquire->goal.ino);
 	if (acquired == DELEG_CORE_REFUSED)
@@ -925,7 +969,7 @@ static void end_acquire(struct deleg_op *op)
 			free((char *)acquire->pages[p].entries[i].name);
 		free(acquire->pages[p].entries);
 	}
-	if (!acquire->goal.is_file)
+	if (is_dir)
 		op->change.was_refused = acquired != DELEG_CORE_HELD;
 	carry_out(mount);
 	soon(mount, try_change, op);
@@ -959,14 +1003,13 @@ static void step_acquire(void *ctx)
 		call->request = request;
 		run(op, call, on_acquire_answer);
 		break;
+	case DELEG_CORE_ACQUIRE_PROBE:
+		call = page_call(op);
+		call->request.terms_of_hold = op->acquire.number;
+		run(op, call, on_probed);
+		break;
 	case DELEG_CORE_ACQUIRE_READ:
-		call = library_call(mount->library, OP(READDIR));
-		call->request.ino = op->acquire.goal.ino;
-		call->request.cookie = op->acquire.cookie;
-		call->request.count = PAGE_ENTRIES;
-		call->request.flags =
-			DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
-		run(op, call, on_page);
+		run(op, page_call(op), on_page);
 		break;
 	case DELEG_CORE_ACQUIRE_END:
 		end_acquire(op);
@@ -1032,12 +1075,13 @@ static int64_t bypassed_raw_ns(void *ctx, uint64_t ino)
 }
 
 /* Programs here make few changes, so most count as the end of a burst. */
-static void feign_burst(struct deleg_mount *mount)
+static void feign_burst(struct deleg_mount *mount, struct burst_runs *runs,
+			uint64_t key)
 {
 	const struct command command = {.op = COMMAND_SETATTR};
 
 	for (uint32_t i = 0; i < DELEG_BURST_CERTAIN; i++)
-		deleg_bursts_note(&mount->core.threads, 0, &command, 0,
+		deleg_bursts_note(runs, key, &command, 0, 0,
 				  now_of(mount).raw_ns);
 }
 
@@ -1055,7 +1099,10 @@ static bool acquire_pays(struct deleg_op *op, struct deleg_core_goal *goal)
 	if (world_chance(world_of(mount), 0.3))
 		visit.heat->changes = 0;
 	else
-		feign_burst(mount);
+		feign_burst(mount, &mount->core.threads, 0);
+	if (op->command.op == COMMAND_CREATE &&
+	    world_chance(world_of(mount), 0.5))
+		feign_burst(mount, &mount->core.dirs, op->dir);
 	if (mount->core.commit_ns == 0 ||
 	    !deleg_core_acquire_pays(&mount->core, now_of(mount), &visit, goal))
 		return false;
@@ -1260,6 +1307,81 @@ static void change_outside(void *ctx)
 	run(op, call, on_changed_outside);
 }
 
+static void check_loose(struct deleg_mount *mount, uint64_t ino)
+{
+	const struct deleg_core *core = &mount->core;
+	struct hold hold;
+	uint32_t node;
+	struct kv kv;
+
+	if (!would_answer(mount, ino) ||
+	    !deleg_begin_read(world_of(mount), &node, &kv))
+		return;
+	if (!hold_records_find(&kv, core->number, &hold) ||
+	    hold.done != core->done || !delegations_have(&kv, hold.number, ino))
+		world_violate(world_of(mount), 0, "loose-file",
+			      "%s is wrong about hold %" PRIu64
+			      " after the create of %" PRIu64,
+			      name_of(mount), core->number, ino);
+	port_node_end_read(world_of(mount), node, &kv);
+}
+
+static void on_created(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+	struct deleg_mount *mount = op->mount;
+	struct deleg_core *core = &mount->core;
+	const uint64_t done = core->done;
+
+	if (call->err == RFS_ERR_OK)
+		convert_stat(call->reply->attr, &op->attr);
+	const bool is_over =
+		deleg_core_create_heard(core, now_of(mount), &op->change.create,
+					call->err, call->reply, &op->attr);
+
+	deleg_history_arrived(mount->group->history,
+			      (struct deleg_part){core->number, core->done});
+	world_cover(world_of(mount), call->err == RFS_ERR_OK
+					     ? COVER_LOOSE_FILES
+					     : COVER_CREATES_REFUSED);
+	if (core->done > done)
+		world_cover(world_of(mount), COVER_CREATES_WITH_PARTS);
+	if (call->err == RFS_ERR_OK)
+		check_loose(mount, op->attr.ino);
+	if (is_over) {
+		on_changed_outside(op, call);
+		return;
+	}
+	carry_out(mount);
+	change_outside(op);
+}
+
+static void create_loose(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	struct deleg_mount *mount = op->mount;
+	struct call *call = op_call(op, OP(CREATE));
+
+	for (uint32_t i = 0; i < DELEG_DIRS; i++)
+		if (mount->group->dirs[i] == op->command.ino)
+			mount->loose_holds[i] = mount->core.number;
+	call->mutation = true;
+	deleg_core_create_request(&op->change.create, &call->request);
+	library_run(call, on_created, op);
+	maybe_stall(mount, 0.02);
+}
+
+static void check_changed(struct deleg_mount *mount)
+{
+	uint32_t node;
+	struct kv kv;
+
+	if (!deleg_begin_read(world_of(mount), &node, &kv))
+		return;
+	check_turn(mount, &kv);
+	port_node_end_read(world_of(mount), node, &kv);
+}
+
 static void try_change(void *ctx)
 {
 	struct deleg_op *op = ctx;
@@ -1287,6 +1409,7 @@ static void try_change(void *ctx)
 	switch (step) {
 	case DELEG_CORE_DONE:
 		answered_from_tree(op, op->command.ino);
+		check_changed(mount);
 		maybe_stall(mount, 0.02);
 		if (writes &&
 		    deleg_tree_is_adopted(core->tree, op->command.ino))
@@ -1295,10 +1418,20 @@ static void try_change(void *ctx)
 		break;
 	case DELEG_CORE_OUTSIDE:
 		op->bypasses = writes;
-		preempt(mount, writes ? write_outside : change_outside, op);
+		preempt(mount,
+			writes				 ? write_outside
+			: op->change.create.data != NULL ? create_loose
+							 : change_outside,
+			op);
 		break;
 	case DELEG_CORE_WAIT:
 		wait_until(op, deleg_core_wait_until_raw_ns(core), try_change);
+		break;
+	case DELEG_CORE_BEGIN:
+		deleg_core_acquire_begin(
+			core, &op->acquire,
+			(struct deleg_core_goal){.skips_numbers = true});
+		step_acquire(op);
 		break;
 	case DELEG_CORE_CHOOSE:
 	case DELEG_CORE_ADOPT:

@@ -30,6 +30,10 @@
  *                  and not the whole mount (F50).
  *  saved-outbox    After a restart, the saved copies of the unsent changes
  *                  give the same changes again (H14).
+ *  shown-unsent    While the cluster lets other sessions read a delegation's
+ *                  inodes, the holder has no unsent change (H27).
+ *  loose-file      A file that the mount has adopted after its create is in its
+ *                  delegation, and the cluster has all earlier changes (H28).
  *  hold-left       If the cluster wants a delegation back, the mount listens
  *                  for that request, or is returning the delegation.
  */
@@ -143,6 +147,9 @@ struct deleg_mount {
 	 * began_file_ns is that start time, in cluster time. */
 	uint64_t newest_hold;
 	int64_t began_file_ns;
+	/* For each test directory: the latest delegation that a new file there
+	 * may have joined without the directory. */
+	uint64_t loose_holds[DELEG_DIRS];
 	struct listener listener;
 	struct table heats;
 	struct deleg_op *waiters; /* operations that wait for DELEG_CORE_WAKE */

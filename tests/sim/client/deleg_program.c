@@ -10,6 +10,7 @@
 
 static void begin_next(void *ctx);
 static void audit_next(void *ctx);
+static void go_on(void *ctx);
 
 static struct world *world_of(const struct deleg_program *program)
 {
@@ -83,7 +84,10 @@ static void on_changed(struct deleg_op *op)
 				     program->change);
 	if (op->err == RFS_ERR_OK && !op->was_held)
 		confirmed(program);
-	think(program);
+	if (op->err == RFS_ERR_OK && world_chance(world_of(program), 0.4))
+		port_after(program->mount->library->port, 0, go_on, program);
+	else
+		think(program);
 }
 
 /* ino: of the object, as its lookup has said. */
@@ -353,6 +357,22 @@ static void begin_next(void *ctx)
 		visit(program, object);
 	else
 		think(program);
+}
+
+/* As a copy does: a new file is changed at once, and then the next is made. */
+static void go_on(void *ctx)
+{
+	struct deleg_program *program = ctx;
+	const struct deleg_history *history = program->history;
+
+	if (program->must_stop || history->object_count == DELEG_OBJECTS_MAX ||
+	    history->change_count == DELEG_CHANGES_MAX ||
+	    deleg_mount_caches(program->mount, program->read.object))
+		think(program);
+	else if (program->change->kind == DELEG_MAKE)
+		visit(program, program->read.object);
+	else
+		make_object(program);
 }
 
 void deleg_program_start(struct deleg_program *program)

@@ -421,11 +421,15 @@ static void draw_hold(struct mixed *m, struct command *c)
 		command_set_reach(c, (struct command_reach){2, 0, INODE_ROOT});
 	if (c->op == COMMAND_HOLD_RECALL)
 		c->target = one_in(m, 2) ? c->ino : 0;
-	else if (c->op == COMMAND_AWAIT_HOLDER)
+	else if (c->op == COMMAND_AWAIT_HOLDER ||
+		 c->op == COMMAND_RECALL_TO_READ)
 		c->target = c->ino;
 	else if (c->op == COMMAND_HOLD_NUMBERS ||
-		 c->op == COMMAND_HOLD_UNUSED || one_in(m, 2))
+		 c->op == COMMAND_HOLD_UNUSED || c->op == COMMAND_HOLD_TURN ||
+		 one_in(m, 2))
 		c->target = m->client->hold;
+	if (c->op == COMMAND_HOLD_TURN || c->op == COMMAND_HOLD_EMPTY)
+		c->flags = (uint32_t)below(m, 2);
 }
 
 static void draw_reserve(struct mixed *m, struct command *c)
@@ -737,6 +741,9 @@ static const struct choice {
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},
 	{COMMAND_HOLD_RECALL, 1, draw_hold},
+	{COMMAND_RECALL_TO_READ, 1, draw_hold},
+	{COMMAND_HOLD_TURN, 2, draw_hold},
+	{COMMAND_HOLD_EMPTY, 1, draw_hold},
 	{COMMAND_BATCH, 24, draw_batch},
 	{COMMAND_LEASE, 2, draw_lease},
 	{COMMAND_LEASE_RETURN, 6, draw_lease},
@@ -844,6 +851,19 @@ static void draw_batch(struct mixed *m, struct command *c)
 			part.new_ino =
 				one_in(m, 8) ? m->file : client->next_ino++;
 		batch_put(&w, &part);
+	}
+	if (c->flags == 0 && one_in(m, 4)) {
+		const struct command create = {.op = COMMAND_CREATE,
+					       .session = client->session,
+					       .seq = BATCH_SEQ_PLAIN,
+					       .ino = pick(m, INODE_TYPE_DIR),
+					       .name = pick_name(m),
+					       .flags = COMMAND_EXCL};
+
+		c->flags = COMMAND_HOLD_CREATES;
+		encode(&create, &image);
+		batch_put(&w, &(struct batch_part){
+				      .image = {image.data, image.bytes}});
 	}
 	m->in_batch = false;
 	c->data = (struct bytes){parts, writer_bytes(&w)};

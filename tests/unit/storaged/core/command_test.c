@@ -79,6 +79,9 @@ static const enum command_op all_ops[] = {
 	COMMAND_UNLOCK_PROGRAMS,
 	COMMAND_ADMIT_REMOVALS,
 	COMMAND_AWAIT_HOLDER,
+	COMMAND_RECALL_TO_READ,
+	COMMAND_HOLD_TURN,
+	COMMAND_HOLD_EMPTY,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
@@ -234,6 +237,11 @@ static void make_sound(enum command_op op, struct command *command)
 		command->flags = COMMAND_HOLD_END;
 		command->data = testfs_text("parts");
 		break;
+	case COMMAND_HOLD_EMPTY:
+		command->flags = COMMAND_HOLD_GUARDS;
+		break;
+	case COMMAND_HOLD_TURN:
+	case COMMAND_RECALL_TO_READ:
 	case COMMAND_HOLD_RECALL:
 	case COMMAND_AWAIT_HOLDER:
 		command->target = 65;
@@ -506,6 +514,9 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_LOCK_SHARE:
 	case COMMAND_LOCK_PROGRAM:
 	case COMMAND_UNLOCK_PROGRAMS:
+	case COMMAND_RECALL_TO_READ:
+	case COMMAND_HOLD_TURN:
+	case COMMAND_HOLD_EMPTY:
 	case COMMAND_AWAIT_HOLDER:
 		return 33;
 	case COMMAND_EXPIRE_KEEPING:

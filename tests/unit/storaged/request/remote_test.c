@@ -1717,6 +1717,24 @@ static void a_reader_recalls_the_file_of_a_remote_client(void **state)
 	assert_int_equal(trio->reply->attr->size, 3);
 }
 
+static void a_map_ends_after_the_wanted_stretches(void **state)
+{
+	const struct handle file = get(OP(CREATE), top, "f");
+
+	(void)state;
+	assert_int_equal(send_ranges(file, "abcd", 4, RANGES(0, 1, 2, 4)),
+			 RFS_ERR_OK);
+	prepare(OP(MAP), file, "");
+	request.count = 2;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	assert_false(reply->end);
+	assert_int_equal(reply->n_stretches, 6);
+	assert_int_equal(reply->stretches[5], 3); /* where to go on */
+	assert_int_equal(ask(OP(MAP), file, ""), RFS_ERR_OK);
+	assert_true(reply->end);
+	assert_int_equal(reply->n_stretches, 8);
+}
+
 int main(void)
 {
 #define REMOTE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -1784,6 +1802,7 @@ int main(void)
 		REMOTE(a_read_only_client_gets_no_file_delegation),
 		REMOTE(ranges_must_fit_their_data),
 		REMOTE(a_reader_recalls_the_file_of_a_remote_client),
+		REMOTE(a_map_ends_after_the_wanted_stretches),
 	};
 
 	signal(SIGPIPE, SIG_IGN);

@@ -15,13 +15,16 @@
 
 static struct burst_runs runs;
 static int64_t now_ns, cost_ns;
-static uint64_t ino = 100;
+static uint64_t ino = 100, description;
+static bool sweeps;	/* the program has the directory open */
 static uint32_t waited; /* changes outside a burst */
 static bool was_burst;
 
 static void note(struct command command)
 {
-	deleg_bursts_note(&runs, KEY, &command, cost_ns, now_ns);
+	deleg_bursts_note(&runs, KEY, &command, description, cost_ns, now_ns);
+	if (sweeps)
+		deleg_bursts_note_sweep(&runs, KEY, now_ns);
 	if (deleg_bursts_changes(&runs, KEY, now_ns) > 0) {
 		was_burst = true;
 		return;
@@ -48,6 +51,7 @@ static void change_file(enum command_op op)
 static void make_file(const char *name)
 {
 	ino++;
+	description++;
 	change_name(COMMAND_CREATE, name);
 	change_file(COMMAND_WRITE);
 }
@@ -125,8 +129,23 @@ static void make_and_remove(void)
 	change_name(COMMAND_UNLINK, "journal");
 }
 
+static void remove_old_file(void)
+{
+	char name[32];
+
+	snprintf(name, sizeof(name), "%llu", (unsigned long long)ino++);
+	change_name(COMMAND_UNLINK, name);
+}
+
+static void make_and_link_unnamed(void)
+{
+	deleg_bursts_end(&runs, KEY);
+	make_new_file();
+}
+
 static void log_line(void)
 {
+	description++;
 	change_file(COMMAND_WRITE);
 }
 
@@ -195,6 +214,33 @@ static void a_loop_on_one_name_is_a_burst(void **state)
 	assert_int_equal(waited, DELEG_BURST_CERTAIN - 1);
 }
 
+static void appends_in_a_loop_wait_for_50_ms_or_four_lines(void **state)
+{
+	(void)state;
+	assert_true(is_burst(log_line, 1, 0));
+	assert_int_equal(waited, 50);
+	assert_true(is_burst(log_line, 50, 0));
+	assert_int_equal(waited, 4);
+}
+
+static void removals_in_an_open_directory_wait_once(void **state)
+{
+	(void)state;
+	sweeps = true;
+	for (size_t i = 0; i < COSTS; i++) {
+		assert_true(is_burst(remove_old_file, costs_ms[i], 0));
+		assert_int_equal(waited, 1);
+		assert_false(is_burst(remove_old_file, costs_ms[i], 1500));
+	}
+	sweeps = false;
+}
+
+static void a_run_that_is_ended_begins_anew(void **state)
+{
+	(void)state;
+	assert_false(is_burst(make_and_link_unnamed, 10, 0));
+}
+
 static void a_build_is_a_burst_if_commits_slow_it_down(void **state)
 {
 	(void)state;
@@ -219,6 +265,10 @@ int main(void)
 		cmocka_unit_test(
 			a_copy_with_times_waits_for_50_ms_or_its_second_file),
 		cmocka_unit_test(a_loop_on_one_name_is_a_burst),
+		cmocka_unit_test(
+			appends_in_a_loop_wait_for_50_ms_or_four_lines),
+		cmocka_unit_test(removals_in_an_open_directory_wait_once),
+		cmocka_unit_test(a_run_that_is_ended_begins_anew),
 		cmocka_unit_test(a_build_is_a_burst_if_commits_slow_it_down),
 		cmocka_unit_test(one_late_commit_hardly_changes_the_cost),
 	};

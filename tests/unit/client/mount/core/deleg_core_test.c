@@ -1014,6 +1014,287 @@ static void little_room_leaves_large_data_to_the_write_cache(void **state)
 	assert_int_equal(write_window(*state, 0), DELEG_CORE_OUTSIDE);
 }
 
+/* Returns the step after the first listing of a directory that may have been
+ * taken ahead. `reply` is the node's answer. */
+static enum deleg_core_acquire_step probe(struct scene *scene,
+					  DistributedFs__FileReply *reply)
+{
+	const struct deleg_core_answer answer = {.reply = reply};
+	const struct raftfs_page page = {.reply = reply, .end = true};
+
+	deleg_core_acquire_begin(&scene->core, &scene->acquire,
+				 (struct deleg_core_goal){.ino = DIR + 1});
+	assert_int_equal(step(scene), DELEG_CORE_ACQUIRE_PROBE);
+	if (deleg_core_acquire_probed(&scene->acquire, &answer))
+		deleg_core_acquire_read(&scene->acquire, RFS_ERR_OK, &page);
+	const enum deleg_core_acquire_step next = step(scene);
+
+	scene->acquire.err = RFS_ERR_TIMEDOUT;
+	(void)deleg_core_acquire_end(&scene->core, scene->now, &scene->acquire,
+				     SESSION);
+	return next;
+}
+
+static void a_directory_taken_ahead_costs_one_read(void **state)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
+	static uint8_t terms[17];
+	struct scene *scene = *state;
+
+	scene->goal.levels = 1;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	/* The previous release only lists it. */
+	assert_int_equal(probe(scene, &reply), DELEG_CORE_ACQUIRE_ASK);
+	reply.attr = &attr;
+	assert_int_equal(probe(scene, &reply), DELEG_CORE_ACQUIRE_SEND);
+	reply.terms = (ProtobufCBinaryData){sizeof(terms), terms};
+	assert_int_equal(probe(scene, &reply), DELEG_CORE_ACQUIRE_END);
+}
+
+/* --- turns of readers (H27) --- */
+
+static const struct recall_notice readers = {
+	.object = HOLD, .wanted = DIR, .only_readers = true};
+
+static enum deleg_core_step set_mode_of(struct scene *scene, uint64_t ino)
+{
+	const struct command command = {.op = COMMAND_SETATTR,
+					.ino = ino,
+					.set_mask = COMMAND_SET_MODE};
+	struct deleg_core_change change = {.command = &command, .file_ns = 1};
+
+	return deleg_core_change(&scene->core, scene->now, &change);
+}
+
+static void assert_sends_turn(struct scene *scene, uint32_t flags)
+{
+	assert_true(sends(scene));
+	assert_int_equal(scene->request.op, OP(HOLD_TURN));
+	assert_int_equal(scene->request.flags, flags);
+}
+
+/* Makes a change, and lets readers ask. Leaves the turn's request unanswered.
+ */
+static void begin_turn(struct scene *scene)
+{
+	assert_int_equal(set_mode_of(scene, DIR), DELEG_CORE_DONE);
+	deleg_core_recalled(&scene->core, scene->now, &readers);
+	assert_true(sends(scene));
+	assert_true(scene->request.data.len > 0);
+	hear(scene, RFS_ERR_OK);
+	assert_sends_turn(scene, COMMAND_HOLD_SHOWS);
+}
+
+/* Returns the length of the turn. */
+static int64_t give_turn(struct scene *scene)
+{
+	begin_turn(scene);
+	assert_int_equal(set_mode_of(scene, DIR), DELEG_CORE_WAIT);
+	hear(scene, RFS_ERR_OK);
+	assert_false(sends(scene));
+	const int64_t length_ns = scene->due_raw_ns - scene->now.raw_ns;
+
+	scene->now.raw_ns = scene->due_raw_ns;
+	assert_sends_turn(scene, 0);
+	assert_int_equal(set_mode_of(scene, DIR), DELEG_CORE_WAIT);
+	hear(scene, RFS_ERR_OK);
+	return length_ns;
+}
+
+static void readers_now_and_then_do_not_end_a_delegation(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	for (int i = 0; i < 10; i++) {
+		assert_int_equal(give_turn(scene), DELEG_TURN_FIRST_NS);
+		scene->now.raw_ns += 200 * NS_PER_MS;
+	}
+	assert_int_equal(scene->core.state, DELEG_CORE_ACTIVE);
+}
+
+static void a_steady_reader_ends_it_after_four_turns(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	for (int i = 0; i < 4; i++)
+		assert_int_equal(give_turn(scene), DELEG_TURN_FIRST_NS << i);
+	assert_int_equal(set_mode_of(scene, DIR), DELEG_CORE_DONE);
+	deleg_core_recalled(&scene->core, scene->now, &readers);
+	assert_int_equal(scene->core.state, DELEG_CORE_ENDING);
+}
+
+static void a_turn_that_no_change_awaits_ends_the_delegation(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	begin_turn(scene);
+	hear(scene, RFS_ERR_OK);
+	scene->now.raw_ns += DELEG_TURN_IDLE_NS;
+	assert_returns(scene, 1);
+	hear(scene, RFS_ERR_OK);
+}
+
+static void a_turn_without_an_answer_ends_the_delegation(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	begin_turn(scene);
+	hear(scene, RFS_ERR_UNKNOWN);
+	assert_returns(scene, 1);
+	hear(scene, RFS_ERR_OK);
+}
+
+/* --- loose files (H28) --- */
+
+#define SHARED_DIR 3u
+
+/* The directory is in a burst, and was refused. */
+static enum deleg_core_step try_create(struct scene *scene,
+				       struct deleg_core_change *change)
+{
+	static const struct command create = {.op = COMMAND_CREATE,
+					      .ino = SHARED_DIR,
+					      .name = {(const uint8_t *)"f", 1},
+					      .flags = COMMAND_EXCL};
+
+	for (uint32_t i = 0; i < DELEG_BURST_CERTAIN; i++)
+		deleg_bursts_note(&scene->core.dirs, SHARED_DIR, &create, 0, 0,
+				  scene->now.raw_ns);
+	*change = (struct deleg_core_change){.command = &create,
+					     .was_refused = true};
+	return deleg_core_change(&scene->core, scene->now, change);
+}
+
+/* Returns the number of parts in the create's request. */
+static uint32_t create_loose(struct scene *scene, uint64_t ino,
+			     enum rfs_err err)
+{
+	static uint8_t terms[17];
+	const struct raftfs_attr attr = {
+		.ino = ino, .mode = S_IFREG | 0644, .nlink = 1};
+	struct deleg_core_change change;
+	struct batch_part part;
+	uint32_t count = 0;
+	size_t at = 0;
+
+	assert_int_equal(try_create(scene, &change), DELEG_CORE_OUTSIDE);
+	assert_non_null(change.create.data);
+	while (batch_next(
+		(struct bytes){change.create.data, change.create.bytes}, &at,
+		&part))
+		count++;
+	(void)deleg_core_sync(&scene->core);
+	assert_false(sends(scene));
+	scene->reply.terms = (ProtobufCBinaryData){sizeof(terms), terms};
+	assert_int_equal(deleg_core_create_heard(&scene->core, scene->now,
+						 &change.create, err,
+						 &scene->reply, &attr),
+			 err != RFS_ERR_EXIST);
+	deleg_core_leave(&scene->core);
+	return count;
+}
+
+static void begin_empty(struct scene *scene)
+{
+	struct deleg_core_change change;
+
+	assert_int_equal(try_create(scene, &change), DELEG_CORE_BEGIN);
+	scene->goal = (struct deleg_core_goal){.skips_numbers = true};
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+}
+
+static void a_create_carries_the_changes_of_the_file_before(void **state)
+{
+	struct scene *scene = *state;
+
+	begin_empty(scene);
+	assert_int_equal(create_loose(scene, FIRST_INO, RFS_ERR_OK), 1);
+	assert_int_equal(set_mode_of(scene, FIRST_INO), DELEG_CORE_DONE);
+	assert_int_equal(create_loose(scene, FIRST_INO + 1, RFS_ERR_OK), 2);
+	assert_false(sends(scene));
+	assert_int_equal(set_mode_of(scene, FIRST_INO + 1), DELEG_CORE_DONE);
+	assert_int_equal(create_loose(scene, 0, RFS_ERR_EXIST), 2);
+	assert_true(sends(scene));
+	assert_int_equal(scene->request.offset, 1);
+	assert_true(scene->request.data.len > 0);
+	hear(scene, RFS_ERR_OK);
+}
+
+static void a_removal_outside_may_concern_a_loose_file(void **state)
+{
+	const struct command unlink = {.op = COMMAND_UNLINK,
+				       .ino = SHARED_DIR,
+				       .name = {(const uint8_t *)"f", 1}};
+	struct deleg_core_change change = {.command = &unlink,
+					   .was_refused = true};
+	struct scene *scene = *state;
+
+	begin_empty(scene);
+	(void)create_loose(scene, FIRST_INO, RFS_ERR_OK);
+	assert_true(deleg_core_knows(&scene->core, scene->now, FIRST_INO));
+	assert_int_equal(deleg_core_change(&scene->core, scene->now, &change),
+			 DELEG_CORE_OUTSIDE);
+	deleg_core_leave(&scene->core);
+	assert_false(deleg_core_knows(&scene->core, scene->now, FIRST_INO));
+}
+
+static void a_file_is_not_adopted_during_a_change_outside(void **state)
+{
+	const struct command chmod = {.op = COMMAND_SETATTR,
+				      .ino = FIRST_INO,
+				      .set_mask = COMMAND_SET_MODE};
+	struct deleg_core_change change = {.command = &chmod,
+					   .was_refused = true};
+	struct scene *scene = *state;
+
+	begin_empty(scene);
+	assert_int_equal(deleg_core_change(&scene->core, scene->now, &change),
+			 DELEG_CORE_OUTSIDE);
+	(void)create_loose(scene, FIRST_INO, RFS_ERR_OK);
+	deleg_core_leave(&scene->core);
+	assert_false(deleg_core_knows(&scene->core, scene->now, FIRST_INO));
+	(void)create_loose(scene, FIRST_INO + 1, RFS_ERR_OK);
+	assert_true(deleg_core_knows(&scene->core, scene->now, FIRST_INO + 1));
+}
+
+static void an_early_recall_pauses_only_loose_files(void **state)
+{
+	const struct recall_notice writer = {.object = HOLD,
+					     .wanted = FIRST_INO};
+	struct deleg_core_change change;
+	struct scene *scene = *state;
+
+	begin_empty(scene);
+	(void)create_loose(scene, FIRST_INO, RFS_ERR_OK);
+	deleg_core_recalled(&scene->core, scene->now, &writer);
+	assert_returns(scene, 0);
+	hear(scene, RFS_ERR_OK);
+	assert_int_equal(scene->core.not_before_raw_ns, 0);
+	assert_int_equal(try_create(scene, &change), DELEG_CORE_OUTSIDE);
+	deleg_core_leave(&scene->core);
+	scene->now.raw_ns += NS_PER_SEC;
+	assert_int_equal(try_create(scene, &change), DELEG_CORE_BEGIN);
+}
+
+static void a_recall_of_everything_pauses_loose_files_too(void **state)
+{
+	const struct recall_notice quota = {.object = HOLD};
+	struct deleg_core_change change;
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	deleg_core_recalled(&scene->core, scene->now, &quota);
+	assert_returns(scene, 0);
+	hear(scene, RFS_ERR_OK);
+	assert_int_equal(try_create(scene, &change), DELEG_CORE_OUTSIDE);
+	deleg_core_leave(&scene->core);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1059,6 +1340,16 @@ int main(void)
 		TEST(an_unmount_outlasts_the_end_of_the_session),
 		TEST(data_from_after_the_lease_needs_no_question),
 		TEST(an_end_that_was_sent_is_repeated_without_a_question),
+		TEST(a_directory_taken_ahead_costs_one_read),
+		TEST(readers_now_and_then_do_not_end_a_delegation),
+		TEST(a_steady_reader_ends_it_after_four_turns),
+		TEST(a_turn_that_no_change_awaits_ends_the_delegation),
+		TEST(a_turn_without_an_answer_ends_the_delegation),
+		TEST(a_create_carries_the_changes_of_the_file_before),
+		TEST(a_removal_outside_may_concern_a_loose_file),
+		TEST(a_file_is_not_adopted_during_a_change_outside),
+		TEST(an_early_recall_pauses_only_loose_files),
+		TEST(a_recall_of_everything_pauses_loose_files_too),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2134,6 +2134,220 @@ static void one_entry_takes_apart_what_a_batch_can_remove(void **state)
 	assert_int_equal(testfs_state(fs).inode_count, 1);
 }
 
+/* --- turns of readers (H27) --- */
+
+static bool may_read(const struct client *client, uint64_t ino)
+{
+	struct kv kv = testfs_begin_read(client->fs);
+	const struct delegations_ask ask = {
+		.session = client->session, .ino = ino, .only_reads = true};
+	struct delegations_obstacle found;
+	const bool is_held = delegations_find(&kv, &ask, &found);
+
+	testfs_end_read(client->fs);
+	return !is_held;
+}
+
+static bool only_readers_wait(const struct client *holder)
+{
+	struct kv kv = testfs_begin_read(holder->fs);
+	const bool only = delegations_only_readers(&kv, holder->hold);
+
+	testfs_end_read(holder->fs);
+	return only;
+}
+
+static void recall_to_read(struct testfs *fs, uint64_t ino)
+{
+	struct command recall = {.op = COMMAND_RECALL_TO_READ, .target = ino};
+
+	assert_int_equal(testfs_apply(fs, &recall), RFS_ERR_OK);
+}
+
+static enum rfs_err take_turn(struct client *client, uint64_t number,
+			      uint32_t flags)
+{
+	return ask(client, (struct command){.op = COMMAND_HOLD_TURN,
+					    .target = number,
+					    .flags = flags});
+}
+
+static void others_read_only_during_their_turn(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	recall_to_read(a.fs, dir);
+	assert_int_equal(recalled_for(&a), dir);
+	assert_true(only_readers_wait(&a));
+	assert_int_equal(take_turn(&b, a.hold, COMMAND_HOLD_SHOWS),
+			 RFS_ERR_HOLD_LOST);
+	assert_false(may_read(&b, dir));
+	assert_int_equal(take_turn(&a, a.hold, COMMAND_HOLD_SHOWS), RFS_ERR_OK);
+	assert_true(may_read(&b, dir));
+	assert_true(in_way(&b, dir));
+	recall_to_read(a.fs, dir);
+	assert_int_equal(recalled_for(&a), 0);
+	assert_int_equal(take_turn(&a, a.hold, 0), RFS_ERR_OK);
+	assert_true(a.fs->effects.changed_all);
+	assert_false(may_read(&b, dir));
+}
+
+static bool turn_delays_reads(struct testfs *fs, uint32_t flags)
+{
+	const struct command turn = {.op = COMMAND_HOLD_TURN,
+				     .session = 1,
+				     .seq = 1,
+				     .target = 1,
+				     .flags = flags};
+	const struct conflicts_query read = {.look = CONFLICTS_GETATTR,
+					     .ino = INODE_ROOT};
+	struct conflicts *unapplied = conflicts_new();
+	struct kv kv = testfs_begin_read(fs);
+	uint8_t image[256];
+	size_t bytes;
+
+	assert_int_equal(command_encode(&turn, image, sizeof(image), &bytes),
+			 RFS_ERR_OK);
+	conflicts_begin(unapplied, &kv);
+	conflicts_add(unapplied, &kv, (struct bytes){image, bytes});
+	conflicts_end(unapplied);
+	const bool delays = conflicts_may_change(unapplied, &kv, &read);
+
+	testfs_end_read(fs);
+	conflicts_free(unapplied);
+	return delays;
+}
+
+static void reads_wait_for_the_unapplied_end_of_a_turn(void **state)
+{
+	const struct client a = join(*state);
+
+	assert_false(turn_delays_reads(a.fs, COMMAND_HOLD_SHOWS));
+	assert_true(turn_delays_reads(a.fs, 0));
+}
+
+static void a_turn_does_not_answer_a_writer(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	recall_to_read(a.fs, dir);
+	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")),
+			 RFS_ERR_HELD);
+	recall_to_read(a.fs, dir);
+	assert_false(only_readers_wait(&a));
+	assert_int_equal(take_turn(&a, a.hold, COMMAND_HOLD_SHOWS), RFS_ERR_OK);
+	assert_int_equal(recalled_for(&a), dir);
+	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")),
+			 RFS_ERR_HELD);
+}
+
+static void readers_break_the_hold_of_a_silent_holder(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	recall_to_read(a.fs, dir);
+	recall_to_read(a.fs, dir);
+	assert_true(only_readers_wait(&a));
+	a.fs->ts_ns += DELEGATIONS_TURN_SILENCE_NS;
+	recall_to_read(a.fs, dir);
+	assert_false(only_readers_wait(&a));
+	assert_false(may_read(&b, dir));
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS;
+	recall_to_read(a.fs, dir);
+	assert_true(may_read(&b, dir));
+}
+
+/* --- files that join a hold alone (H28) --- */
+
+static void hold_nothing(struct client *client)
+{
+	assert_int_equal(
+		ask(client, (struct command){.op = COMMAND_HOLD_EMPTY}),
+		RFS_ERR_OK);
+	client->hold = client->fs->result.raft_index;
+}
+
+/* The batch first gives `chowned` to this uid, unless that inode is 0. */
+static enum rfs_err create_held(struct client *client, uint64_t chowned,
+				uint32_t uid, uint64_t dir, const char *name)
+{
+	struct command create = named(COMMAND_CREATE, dir, name);
+
+	create.flags = COMMAND_EXCL;
+	begin(client);
+	if (chowned != 0)
+		add(client,
+		    (struct command){.op = COMMAND_SETATTR,
+				     .ino = chowned,
+				     .set_mask = COMMAND_SET_UID,
+				     .uid = uid},
+		    0);
+	add(client, create, 0);
+	return send(client, COMMAND_HOLD_CREATES);
+}
+
+static uint32_t uid_of(struct testfs *fs, uint64_t ino)
+{
+	struct inode inode;
+
+	assert_int_equal(testfs_getattr(fs, ino, &inode), RFS_ERR_OK);
+	return inode.uid;
+}
+
+static void a_create_adds_its_file_but_not_its_directory(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+
+	hold_nothing(&a);
+	assert_int_equal(create_held(&a, 0, 0, dir, "f"), RFS_ERR_OK);
+	const uint64_t first = a.fs->result.attr.ino;
+
+	assert_true(in_way(&b, first));
+	assert_false(in_way(&b, dir));
+	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "b")), RFS_ERR_OK);
+	assert_int_equal(create_held(&a, first, 7, dir, "g"), RFS_ERR_OK);
+	const uint64_t second = a.fs->result.attr.ino;
+
+	assert_int_equal(uid_of(a.fs, first), 7);
+	a.seq--; /* the answer was lost */
+	assert_int_equal(create_held(&a, first, 7, dir, "g"), RFS_ERR_OK);
+	assert_int_equal(a.fs->result.attr.ino, second);
+	assert_int_equal(hold(&b, dir), RFS_ERR_LOCKED);
+	assert_int_equal(ask(&b, named(COMMAND_UNLINK, dir, "g")),
+			 RFS_ERR_HELD);
+}
+
+static void a_failed_create_leaves_its_batch_applied(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	const uint64_t others = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "o");
+
+	hold_nothing(&a);
+	assert_int_equal(create_held(&a, 0, 0, dir, "f"), RFS_ERR_OK);
+	const uint64_t file = a.fs->result.attr.ino;
+
+	assert_int_equal(create_held(&a, file, 7, dir, "f"), RFS_ERR_EXIST);
+	assert_int_equal(uid_of(a.fs, file), 7);
+	/* It names too few earlier parts. */
+	assert_int_equal(create_held(&a, file, 8, dir, "g"), RFS_ERR_LOCKED);
+	assert_int_equal(uid_of(a.fs, file), 7);
+	a.done = 1;
+	assert_int_equal(hold(&b, others), RFS_ERR_OK);
+	assert_int_equal(create_held(&a, file, 9, others, "g"), RFS_ERR_LOCKED);
+	assert_int_equal(recalled_for(&b), others);
+	assert_int_equal(uid_of(a.fs, file), 9);
+	a.done = 2;
+	assert_int_equal(create_held(&a, 0, 0, dir, "g"), RFS_ERR_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -2142,6 +2356,12 @@ int main(void)
 		TEST(a_tree_is_taken_as_far_as_it_may_be),
 		TEST(a_tree_leaves_out_what_others_hold_or_lease),
 		TEST(a_walk_that_waits_recalls_the_leases_ahead),
+		TEST(others_read_only_during_their_turn),
+		TEST(reads_wait_for_the_unapplied_end_of_a_turn),
+		TEST(a_turn_does_not_answer_a_writer),
+		TEST(readers_break_the_hold_of_a_silent_holder),
+		TEST(a_create_adds_its_file_but_not_its_directory),
+		TEST(a_failed_create_leaves_its_batch_applied),
 		TEST(only_a_long_batch_needs_the_newer_format),
 		TEST(extended_attributes_need_the_flag_of_the_batch),
 		TEST(what_is_held_is_in_the_way_of_others_alone),
