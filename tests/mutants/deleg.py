@@ -14,7 +14,9 @@ MUTANTS = {
                             'if (held) return RFS_ERR_HELD;',
                             ''),
     'deleg-read-passes': ('storaged/request/recalls.c',
-                          'found->is_recalled); return true;', 'found->is_recalled); return false;'),
+                          'found->is_turn_asked); return true;', 'found->is_turn_asked); return false;'),
+    'deleg-read-passes-recall': ('storaged/request/recalls.c',
+                                 'found->is_recalled); return true;', 'found->is_recalled); return false;'),
     'deleg-granted-twice': ('storaged/core/session/hold_dirs.c',
                             'is_locked = is_taken(a, takings);', 'is_locked = false;'),
     # H15: a directory counts as taken ahead only if the cluster says so.
@@ -64,8 +66,8 @@ MUTANTS = {
                             'now.suspend_count == core->lease.start.suspend_count',
                             'true'),
     'deleg-lease-from-answer': (CORE + 'deleg_core_flush.c',
-                                'batch_arrived(core, &flight);',
-                                'batch_arrived(core, &flight); core->lease.start = now;'),
+                                'flight.since_raw_ns); batch_arrived(core, &flight);',
+                                'flight.since_raw_ns); batch_arrived(core, &flight); core->lease.start = now;'),
     'deleg-lease-session': (CORE + 'deleg_core_acquire.c',
                             'lease_ns(answer->session_ns)', 'lease_ns(INT64_MAX)'),
     # F50: a mount that loses a change stops.
