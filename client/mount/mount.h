@@ -235,14 +235,6 @@ void attr_drop(void *ctx, uint64_t ino);
 void attr_statfs(fuse_req_t req, fuse_ino_t ino);
 
 void lockops_init(struct mount *mount);
-/* Call before the mount opens or truncates the file for a program. Returns
- * false if another host's use of the file forbids that: ETXTBSY. Otherwise call
- * programs_end() when the request has ended. */
-RFS_MUST_USE bool lockops_begin_use(fuse_req_t req, uint64_t ino,
-				    enum program_use use);
-/* Returns the use that an open with these flags makes of a file that the kernel
- * knows. */
-enum program_use lockops_use_of(struct mount *mount, uint64_t ino, int flags);
 void lockops_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		   struct flock *lock);
 void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,

@@ -13,6 +13,7 @@
 #include "client/mount/ops/mappings.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/ops/set_gid.h"
+#include "client/mount/ops/text_busy.h"
 #include "common/units.h"
 
 #define BLOCK_BYTES 4096u
@@ -235,10 +236,10 @@ static void serve_setattr(fuse_req_t req, struct change *change)
 	const enum program_use use =
 		change->fi == NULL &&
 				(change->command.set_mask & RAFTFS_SET_SIZE)
-			? lockops_use_of(mount, ino, O_WRONLY)
+			? text_busy_use_of(mount, ino, O_WRONLY)
 			: PROGRAM_UNUSED;
 
-	if (!lockops_begin_use(req, ino, use)) {
+	if (!text_busy_begin(req, ino, use)) {
 		fuse_reply_err(req, ETXTBSY);
 		return;
 	}

@@ -207,30 +207,6 @@ void lockops_init(struct mount *mount)
 	programs_init(&mount->programs, mount->fs, &mount->recalls);
 }
 
-/* --- running programs --- */
-
-enum program_use lockops_use_of(struct mount *mount, uint64_t ino, int flags)
-{
-	const bool only_reads =
-		(flags & O_ACCMODE) == O_RDONLY && !(flags & O_TRUNC);
-
-	return program_use_of(
-		ino, flags,
-		!only_reads &&
-			page_cache_belief(&mount->pages, ino).is_executable);
-}
-
-bool lockops_begin_use(fuse_req_t req, uint64_t ino, enum program_use use)
-{
-	if (use == PROGRAM_UNUSED)
-		return true;
-	struct mount *mount = mount_of(req);
-	struct raftfs fs = mount_fs(req);
-
-	return programs_begin(&mount->programs, &fs, ino, use,
-			      deleg_is_unsent(&mount->deleg, ino));
-}
-
 /* --- requests --- */
 
 /* The kernel puts the id of the process into l_pid; the request has that of the
