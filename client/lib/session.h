@@ -27,6 +27,9 @@
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
 
+/* A further call waits until one of so many has ended. */
+#define SESSION_CALLS_MAX INFLIGHT_CALLS_MAX
+
 /* What another process needs to continue this client's session (succession.h).
  * It lies in memory that outlives the process, so its layout is fixed. */
 struct succession {

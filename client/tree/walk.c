@@ -9,7 +9,7 @@
 #include <sys/param.h>
 #include <sys/resource.h>
 
-#include "client/lib/core/inflight.h"
+#include "client/lib/session.h"
 #include "client/tree/interrupt.h"
 #include "client/tree/walk_ahead.h"
 #include "common/list.h"
@@ -293,7 +293,7 @@ static enum rfs_err list_target(struct walk *walk, struct walk_item *item)
 {
 	const struct handle *dir = &item->to;
 	enum rfs_err err = walk->verb->reads_ahead
-				   ? walk_ahead_list(walk, item)
+				   ? walk_ahead_list(item, &walk->ahead_names)
 				   : dir->ops->list(dir, &item->to_names);
 
 	if (err != RFS_ERR_STALE || dir->fs == NULL)
@@ -368,7 +368,7 @@ static unsigned int count_threads(const struct walk *walk)
 	if (!walk->report->is_far || getrlimit(RLIMIT_NOFILE, &limit) != 0)
 		return walk->verb->threads;
 	const rlim_t most =
-		MIN(INFLIGHT_CALLS_MAX, limit.rlim_max / THREAD_DESCRIPTORS);
+		MIN(SESSION_CALLS_MAX, limit.rlim_max / THREAD_DESCRIPTORS);
 
 	return MAX(walk->verb->threads, (unsigned int)most);
 }

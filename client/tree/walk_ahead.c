@@ -11,7 +11,7 @@
 /* This bounds the recursion through listings that were read ahead. */
 #define LEVELS_MAX 32u
 
-_Static_assert(WALK_AHEAD_DIRS < INFLIGHT_CALLS_MAX, "no call waits for room");
+_Static_assert(WALK_AHEAD_DIRS < SESSION_CALLS_MAX, "no call waits for room");
 
 struct round {
 	struct raftfs *fs;
@@ -66,7 +66,7 @@ static void ask_below(struct round *round, struct listing *names, size_t first,
 	}
 }
 
-static void take_answers(struct walk *walk, struct round *round)
+static void take_answers(struct round *round, size_t *ahead_names)
 {
 	for (size_t i = 0; i < round->count; i++) {
 		struct raftfs_page page;
@@ -74,12 +74,12 @@ static void take_answers(struct walk *walk, struct round *round)
 		if (!look_ahead_end(round->fs, &round->calls[i], &page))
 			continue;
 		round->dirs[i]->ahead =
-			listing_ahead_new(round->fs, &page, &walk->ahead_names);
+			listing_ahead_new(round->fs, &page, ahead_names);
 		raftfs_page_free(&page);
 	}
 }
 
-enum rfs_err walk_ahead_list(struct walk *walk, struct walk_item *item)
+enum rfs_err walk_ahead_list(struct walk_item *item, size_t *ahead_names)
 {
 	struct raftfs *fs = item->to.fs;
 	struct listing_entry *entry = item->to_entry;
@@ -93,7 +93,7 @@ enum rfs_err walk_ahead_list(struct walk *walk, struct walk_item *item)
 		return RFS_ERR_NOMEM;
 	round->fs = fs;
 	round->room_names =
-		WALK_AHEAD_NAMES - MIN(walk->ahead_names, WALK_AHEAD_NAMES);
+		WALK_AHEAD_NAMES - MIN(*ahead_names, WALK_AHEAD_NAMES);
 	round->looks_left = WALK_AHEAD_NAMES;
 	round->count = 0;
 	for (struct walk_item *dir = item->parent;
@@ -103,7 +103,7 @@ enum rfs_err walk_ahead_list(struct walk *walk, struct walk_item *item)
 	}
 	const enum rfs_err err = item->to.ops->list(&item->to, &item->to_names);
 
-	take_answers(walk, round);
+	take_answers(round, ahead_names);
 	free(round);
 	return err;
 }

@@ -12,15 +12,16 @@
 #ifndef RAFTFS_CLIENT_TREE_WALK_AHEAD_H
 #define RAFTFS_CLIENT_TREE_WALK_AHEAD_H
 
-#include "client/tree/walk.h"
+#include "client/tree/walk_item.h"
 
 #define WALK_AHEAD_DIRS 120u
 /* No more names are read ahead of the walk, apart from those made meanwhile. */
 #define WALK_AHEAD_NAMES 65536u
 
 /* Reads the whole listing of item->to, a directory of the cluster, into
- * item->to_names. Fails like handle_ops.list(). */
-RFS_MUST_USE enum rfs_err walk_ahead_list(struct walk *walk,
-					  struct walk_item *item);
+ * item->to_names. *ahead_names counts the walk's names that were read ahead and
+ * are not yet used. Fails like handle_ops.list(). */
+RFS_MUST_USE enum rfs_err walk_ahead_list(struct walk_item *item,
+					  size_t *ahead_names);
 
 #endif

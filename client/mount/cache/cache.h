@@ -29,14 +29,6 @@
 /* The largest file whose content is kept. */
 #define CACHE_FILE_BYTES_MAX (256u * 1024)
 
-/* A condition for reusing a cached reply: this inode or name must not have
- * changed after log index `index`. */
-struct cache_rest {
-	uint64_t ino;  /* the inode, or the directory of the name */
-	uint64_t hash; /* of the inode or name, by common/treehash.h */
-	uint64_t index;
-};
-
 /* Decides whether cached replies are valid on a remote mount, which cannot read
  * the node's shared pages. */
 struct cache_judge {

@@ -28,6 +28,14 @@ struct cachetable_key {
 	uint64_t hash;
 };
 
+/* A condition for reusing a cached reply: this inode or name must not have
+ * changed after log index `index`. */
+struct cache_rest {
+	uint64_t ino;  /* the inode, or the directory of the name */
+	uint64_t hash; /* of the inode or name, by common/treehash.h */
+	uint64_t index;
+};
+
 /* The table takes at most bytes_max of memory, including its overhead. Returns
  * NULL if memory runs out. */
 struct cachetable *cachetable_new(size_t bytes_max);

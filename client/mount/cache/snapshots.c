@@ -2,7 +2,6 @@
  * depend on the kind of mount. */
 #include "client/mount/cache/snapshots.h"
 
-#include "client/mount/cache/cache.h"
 #include "common/os/clock.h"
 #include "common/pastino.h"
 #include "common/treehash.h"

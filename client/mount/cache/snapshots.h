@@ -8,10 +8,9 @@
 #include <pthread.h>
 
 #include "client/lib/session.h"
+#include "client/mount/cache/cachetable.h"
 #include "client/mount/cache/nodepages.h"
 #include "client/mount/core/snapshot_trust.h"
-
-struct cache_rest;
 
 struct snapshots {
 	struct raftfs *fs;
