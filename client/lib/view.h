@@ -27,6 +27,26 @@ RFS_MUST_USE enum rfs_err view_read_briefly(struct raftfs *fs, uint64_t ino,
 					    uint64_t offset, void *data,
 					    size_t bytes, size_t *got);
 
+#define VIEW_STRETCHES_MAX 64u
+
+/* The first ranges of data that end after `offset`. */
+struct view_stretches {
+	uint64_t offset;
+	size_t count;
+	bool is_last; /* the file has no further data */
+	struct raftfs_stretch all[VIEW_STRETCHES_MAX];
+};
+
+/* Gets about `wanted` ranges, with or without a view. It gets at least one, if
+ * the file has one. */
+RFS_MUST_USE enum rfs_err view_stretches(struct raftfs *fs, uint64_t ino,
+					 uint64_t offset, uint32_t wanted,
+					 struct view_stretches *part);
+
+/* Like raftfs_next_data(). Returns false if `part` does not tell. */
+bool view_next_data(const struct view_stretches *part, uint64_t offset,
+		    struct raftfs_stretch *next);
+
 #define VIEW_HASH_BYTES 32
 
 /* Says that `bytes` bytes of a file at `offset` are stored at chunk_offset in a

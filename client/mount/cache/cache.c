@@ -9,15 +9,17 @@
 
 #include "client/lib/convert.h"
 #include "client/lib/session.h"
+#include "client/lib/view.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/pastino.h"
 #include "common/treehash.h"
 
 enum kind {
-	KIND_ATTR = 1, /* inode -> struct known_attr */
-	KIND_NAME,     /* directory, name -> inode; 0: absent */
-	KIND_LISTING,  /* directory -> the caller's */
+	KIND_ATTR = 1,	/* inode -> struct known_attr */
+	KIND_NAME,	/* directory, name -> inode; 0: absent */
+	KIND_LISTING,	/* directory -> the caller's */
+	KIND_STRETCHES, /* file -> struct view_stretches, under its version */
 	KIND_FILTER, /* directory -> a bit for the hash of each of its names */
 	/* Plus twice the op of a question, plus 1 if root has asked:
 	 * inode, name -> the value, and then an enum mark as one byte. */
@@ -710,6 +712,35 @@ bool cache_read(struct cache *cache, struct raftfs *fs, uint64_t ino,
 		keep_value(cache, &key, kept_version, read, sizeof(read));
 	}
 	return has;
+}
+
+/* --- holes --- */
+
+/* The version is read before the ranges. If the file has that version at a
+ * later time, it also had it when the ranges were read. */
+enum rfs_err cache_next_data(struct cache *cache, struct raftfs *fs,
+			     uint64_t ino, uint64_t offset,
+			     struct raftfs_stretch *next)
+{
+	const struct cachetable_key key = key_of_inode(KIND_STRETCHES, ino);
+	struct view_stretches part;
+	struct known_attr known;
+	uint64_t version;
+
+	if (!attr_known(cache, ino, &known))
+		return raftfs_next_data(fs, ino, offset, next);
+	if (cachetable_get(cache->table, &key, &version, &part, sizeof(part)) &&
+	    version == known.attr.version &&
+	    view_next_data(&part, offset, next))
+		return RFS_ERR_OK;
+	const enum rfs_err err =
+		view_stretches(fs, ino, offset, VIEW_STRETCHES_MAX, &part);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	keep_value(cache, &key, known.attr.version, &part, sizeof(part));
+	(void)view_next_data(&part, offset, next);
+	return RFS_ERR_OK;
 }
 
 /* --- listings --- */

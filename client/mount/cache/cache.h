@@ -142,6 +142,12 @@ RFS_MUST_USE enum rfs_err cache_listxattr(struct cache *cache,
 					  char *names, size_t bytes,
 					  size_t *got);
 
+/* Like raftfs_next_data(), for a program that has the file open. */
+RFS_MUST_USE enum rfs_err cache_next_data(struct cache *cache,
+					  struct raftfs *fs, uint64_t ino,
+					  uint64_t offset,
+					  struct raftfs_stretch *next);
+
 /* What the cache knows about the answer to a question that a program may ask.
  */
 struct cache_prospect {

@@ -22,7 +22,7 @@ static bool next_overlaid(struct mount *mount, struct raftfs *fs, uint64_t ino,
 	if (!overlay_begin(&mount->overlay, fs, ino, &view))
 		return false;
 	write_cache_view_fini(&view);
-	if (raftfs_next_data(fs, ino, offset, next) != RFS_ERR_OK)
+	if (cache_next_data(&mount->cache, fs, ino, offset, next) != RFS_ERR_OK)
 		return false;
 	if (view.next.end > 0 &&
 	    (next->end == 0 || view.next.start < next->start))
@@ -59,7 +59,7 @@ static enum rfs_err next_data(struct mount *mount, struct raftfs *fs,
 		return RFS_ERR_OK;
 	if (files_show(&mount->files, fs, ino) != RFS_ERR_OK)
 		return RFS_ERR_TIMEDOUT;
-	return raftfs_next_data(fs, ino, offset, next);
+	return cache_next_data(&mount->cache, fs, ino, offset, next);
 }
 
 /* Find the next data, or the next hole, from offset on. The end of the file

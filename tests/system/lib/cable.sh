@@ -1,5 +1,5 @@
 # A client behind a long link that counts round trips, for scripts that have read lib.sh.
-# shellcheck shell=bash disable=SC2154 # variables of lib.sh
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of lib.sh
 #
 #	cable_start MS SETTINGS     after `world 2 1`: starts node 1, and puts host 2 at this round trip.
 #	                            $W/far.conf is the configuration of the client with these settings

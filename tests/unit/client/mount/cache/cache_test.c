@@ -38,6 +38,7 @@ struct scene {
 	_Atomic uint64_t size;	/* of the file */
 	_Atomic uint32_t xattr_bytes;
 	_Atomic uint32_t nlink;
+	_Atomic uint64_t rewrites;
 };
 
 static void give_attr(const struct scene *scene,
@@ -51,8 +52,27 @@ static void give_attr(const struct scene *scene,
 	attr.nlink = scene->nlink;
 	attr.size = scene->size;
 	attr.xattr_bytes = scene->xattr_bytes;
-	attr.version = 1;
+	attr.version = 1 + scene->rewrites;
 	reply->attr = &attr;
+}
+
+/* The file has 100 ranges of data, which each rewrite moves by one byte. */
+static void give_stretches(const struct scene *scene,
+			   const DistributedFs__FileRequest *request,
+			   DistributedFs__FileReply *reply)
+{
+	static uint64_t stretches[2 * 101];
+	uint64_t start = scene->rewrites;
+
+	reply->stretches = stretches;
+	for (; start < 1000 && reply->n_stretches < 2 * request->count;
+	     start += 10) {
+		if (start + 5 <= request->offset)
+			continue;
+		stretches[reply->n_stretches++] = start;
+		stretches[reply->n_stretches++] = start + 5;
+	}
+	reply->end = start >= 1000;
 }
 
 static enum fake_verdict answer(void *ctx,
@@ -81,6 +101,9 @@ static enum fake_verdict answer(void *ctx,
 		}
 		reply->data.data = (uint8_t *)"text";
 		reply->data.len = 4;
+		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_MAP:
+		give_stretches(scene, request, reply);
 		break;
 	default:
 		reply->err = RFS_ERR_INVALID;
@@ -570,6 +593,34 @@ static void content_is_given_once_and_only_of_the_present(void **state)
 	assert_int_equal(read_content(scene, 0, 8), 0);
 }
 
+static uint64_t end_of_data(struct scene *scene, uint64_t offset)
+{
+	struct raftfs_stretch next;
+
+	assert_int_equal(
+		cache_next_data(&scene->cache, scene->fs, FILE1, offset, &next),
+		RFS_ERR_OK);
+	return next.end;
+}
+
+static void one_question_finds_many_holes_of_one_version(void **state)
+{
+	struct scene *scene = *state;
+
+	know(scene);
+	for (uint64_t offset = 0; offset < 995; offset++)
+		assert_int_equal(end_of_data(scene, offset),
+				 (offset + 5) / 10 * 10 + 5);
+	assert_int_equal(end_of_data(scene, 995), 0);
+	assert_int_equal(scene->questions, 3);
+	assert_int_equal(end_of_data(scene, 0), 5);
+	scene->rewrites++;
+	commit_change(scene, treehash_inode(FILE1));
+	assert_int_equal(end_of_data(scene, 0), 6);
+	assert_int_equal(size_of(scene), scene->size);
+	assert_int_equal(end_of_data(scene, 0), 6);
+}
+
 static void a_listing_goes_with_its_directory(void **state)
 {
 	struct scene *scene = *state;
@@ -673,6 +724,7 @@ int main(void)
 		TEST(sizes_and_absent_values_are_kept),
 		TEST(a_name_that_a_listing_lacks_is_absent_until_marked),
 		TEST(content_is_given_once_and_only_of_the_present),
+		TEST(one_question_finds_many_holes_of_one_version),
 		TEST(a_listing_goes_with_its_directory),
 		cmocka_unit_test_setup_teardown(of_size_0_it_keeps_nothing,
 						set_up_off, tear_down),
