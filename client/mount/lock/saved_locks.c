@@ -143,6 +143,7 @@ bool saved_locks_write_one(struct saved_locks *saved,
 		     &diff))
 		return false;
 	write_head(saved, file);
+	CHECK(owner != NULL || diff.kept_count == 0);
 	for (size_t i = 0; i < diff.kept_count; i++)
 		set_owner(diff.kept[i], owner);
 	if (diff.removed != NULL) {
