@@ -90,17 +90,33 @@ static long read_call(pid_t thread, uint64_t arguments[ARGUMENTS])
 	return try_call(thread, SLEEP_TRIES, arguments);
 }
 
-static bool path_ends_with(pid_t thread, uint64_t address, const char *name)
+/* With is_unique, the name must not be an earlier component too. */
+static bool path_ends_with(pid_t thread, uint64_t address, const char *name,
+			   bool is_unique)
 {
 	char path[PATH_MAX];
 
 	if (read_proc(thread, "mem", address, path, sizeof(path)) <= 0)
 		return false;
-	for (size_t n = strlen(path); n > 0 && path[n - 1] == '/'; n--)
-		path[n - 1] = '\0';
-	const char *slash = strrchr(path, '/');
+	size_t count = 0;
+	bool is_last = false;
 
-	return strcmp(slash != NULL ? slash + 1 : path, name) == 0;
+	for (char *rest = path, *part; (part = strsep(&rest, "/")) != NULL;) {
+		if (part[0] == '\0')
+			continue;
+		is_last = strcmp(part, name) == 0;
+		count += is_last;
+	}
+	return is_last && (count == 1 || !is_unique);
+}
+
+static bool removes(long call)
+{
+#ifdef SYS_unlink
+	if (call == SYS_unlink || call == SYS_rmdir)
+		return true;
+#endif
+	return call == SYS_unlinkat;
 }
 
 /* Returns the arguments that are names to make or remove, a bit for each. */
@@ -139,11 +155,13 @@ static unsigned int changed_names(long call)
 bool caller_changes_name(pid_t thread, const char *name)
 {
 	uint64_t arguments[ARGUMENTS] = {0};
-	const unsigned int names = changed_names(read_call(thread, arguments));
+	const long call = read_call(thread, arguments);
+	const unsigned int names = changed_names(call);
+	const bool creates = __builtin_popcount(names) == 1 && !removes(call);
 
 	for (unsigned int i = 0; i < ARGUMENTS; i++)
 		if ((names >> i & 1) &&
-		    path_ends_with(thread, arguments[i], name))
+		    path_ends_with(thread, arguments[i], name, creates))
 			return true;
 	return false;
 }
@@ -199,16 +217,7 @@ bool caller_removes(pid_t thread)
 {
 	uint64_t arguments[ARGUMENTS];
 
-	switch (read_call(thread, arguments)) {
-#ifdef SYS_unlink
-	case SYS_unlink:
-	case SYS_rmdir:
-#endif
-	case SYS_unlinkat:
-		return true;
-	default:
-		return false;
-	}
+	return removes(read_call(thread, arguments));
 }
 
 enum caller_naming caller_naming(pid_t thread)

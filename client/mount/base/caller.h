@@ -10,8 +10,10 @@
 #include <sys/types.h>
 
 /* Returns true if the thread is in a system call that creates, removes or
- * renames a path whose last component is `name`. open(2) does not count. The
- * mount needs the permission to trace the thread. */
+ * renames a path whose last component is `name`. open(2) does not count. Nor
+ * does a call such as mkdir("x/x"): the lookup may be for the first "x", and
+ * the kernel does not repeat a creation after ESTALE. The mount needs the
+ * permission to trace the thread. */
 bool caller_changes_name(pid_t thread, const char *name);
 
 /* Returns true if the thread is in chmod(2), chown(2), utimensat(2),

@@ -68,6 +68,14 @@ def moved_both(there: str) -> None:
     assert fails(errno.EINVAL, lambda: os.rename("ready/d", "ready/d/d/x"))
 
 
+def moved_same_name(there: str) -> None:
+    for name, make in ("a", os.mkdir), ("b", os.mkfifo), ("c", functools.partial(os.symlink, "x")):
+        job(name, there)
+        os.rmdir(f"{there}/ready/{name}/{name}")
+        make(f"ready/{name}/{name}")
+        assert os.listdir(f"{there}/ready/{name}") == [name]
+
+
 def keep_busy(path: str) -> None:
     while True:
         os.mkdir(path)

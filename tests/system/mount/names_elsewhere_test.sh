@@ -31,6 +31,7 @@ check() { # what case [mount]
 
 check "a directory that another mount has moved can be moved on" moved_on
 check "also in an exchange, and in the middle of a path" moved_both
+check "a moved directory can get an entry with its own name" moved_same_name
 check "a moved directory is found while its old parent is busy" moved_busy
 check "a moved directory that is open gives EEXIST, and can be removed" moved_in_use
 check "a moved directory that is open is found during a slow rename" moved_during_rename
