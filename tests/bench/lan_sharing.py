@@ -190,8 +190,8 @@ def distant(system: System) -> Figures:
     count = write_tree(here / "repository", REPOSITORY_DIRS, REPOSITORY_FILES)
     write_tree(here / "texts", REPOSITORY_DIRS, REPOSITORY_FILES)
     # git reads the files that are not older than its index.
-    shell(f"tar -cf '{archive}' part0; sleep 1; git init -q; git add .; {GIT} commit -qm bench; git status; sync .",
-          here / "repository")
+    shell(f"sleep 1; git init -q; git add .; {GIT} commit -qm bench; git status; sync .", here / "repository")
+    shell(f"git archive -o '{archive}' HEAD part0", here / "repository")
     with new_far_mount(system):
         yield from from_afar(system, "git_status_new", count, "git status", far / "repository")
         time.sleep(PAUSE_S)
