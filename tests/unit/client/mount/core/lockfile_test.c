@@ -320,6 +320,31 @@ static void a_shared_delegation_grants_only_plain_shared_locks(void **state)
 	ends_with(file, RFS_ERR_OK);
 }
 
+static void a_writer_that_goes_on_to_read_shares_again(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	ask(file, &request, LOCKFILE_TAKE, 0);
+	CALLS(file, OPEN, OK, 0);
+	CALLS(file, BORROW, LOCKED, 0);
+	CALLS(file, TAKE, LOCKED, 0);
+	ends_with(file, RFS_ERR_LOCKED);
+	for (int count = 1; count <= 8; count++) {
+		ask(file, &request, LOCKFILE_TAKE, 5);
+		request.lock.exclusive = false;
+		CALLS(file, CONFIRM, OK, 0);
+		CALLS(file, CONFIRM, OK, 0);
+		if (count == 8)
+			break;
+		CALLS(file, TAKE, LOCKED, 0);
+		ends_with(file, RFS_ERR_LOCKED);
+	}
+	CALLS(file, SHARE, OK, 0);
+	NEEDS(file, FENCE);
+	ends_with(file, RFS_ERR_OK);
+}
+
 static void a_recall_stays_until_the_shared_locks_fit(void **state)
 {
 	struct lockfile *file = *state;
@@ -562,6 +587,7 @@ int main(void)
 		TEST(a_wal_transaction_is_committed_when_the_lock_leaves),
 		TEST(the_bytes_of_a_wal_transaction_alone_postpone_nothing),
 		TEST(a_shared_delegation_grants_only_plain_shared_locks),
+		TEST(a_writer_that_goes_on_to_read_shares_again),
 		TEST(a_recall_stays_until_the_shared_locks_fit),
 		TEST(a_cluster_without_shared_delegations_grants_the_lock),
 		TEST(the_next_process_fences_and_restates_its_locks),
