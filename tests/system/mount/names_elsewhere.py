@@ -69,10 +69,13 @@ def moved_both(there: str) -> None:
 
 
 def moved_same_name(there: str) -> None:
-    for name, make in ("a", os.mkdir), ("b", os.mkfifo), ("c", functools.partial(os.symlink, "x")):
+    for name in "abc":
         job(name, there)
         os.rmdir(f"{there}/ready/{name}/{name}")
-        make(f"ready/{name}/{name}")
+    os.mkdir("ready/a/a")
+    os.mkfifo("ready/b/b")
+    os.symlink("x", "ready/c/c")
+    for name in "abc":
         assert os.listdir(f"{there}/ready/{name}") == [name]
 
 
