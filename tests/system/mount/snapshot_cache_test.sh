@@ -55,7 +55,8 @@ for kind in "${KINDS[@]}"; do
 	costs_below 20 stat_all "$W/$kind/.raftfs/snapshots/s/t"
 	ok "$kind: one request confirms all that is cached" $?
 done
-costs_below 20 stat "$W/plain/.raftfs/snapshots/s/t"/d?/f*
+# On a busy host, an attempt spans several confirmations. Without the cache, each costs over 600 reads.
+wait_until 10 costs_below 20 stat "$W/plain/.raftfs/snapshots/s/t"/d?/f*
 ok "on a node, the path to a snapshot is cached too" $?
 
 # Of several attempts, one is not cut by the end of a confirmation.
