@@ -146,6 +146,18 @@ static enum rfs_err ask_page(struct raftfs *fs, struct call *call, uint64_t ino,
 	return session_run(fs, call);
 }
 
+/* Frees a call that has ended with `err`. Its reply passes to the page. */
+static enum rfs_err end_page(struct call *call, enum rfs_err err,
+			     struct raftfs_page *page)
+{
+	if (err == RFS_ERR_OK)
+		err = fill_page(call->reply, page);
+	if (err == RFS_ERR_OK)
+		call->reply = NULL;
+	call_fini(call);
+	return err;
+}
+
 static enum rfs_err read_page(struct raftfs *fs, uint64_t ino, uint64_t cookie,
 			      uint32_t flags, struct raftfs_page *page)
 {
@@ -157,12 +169,7 @@ static enum rfs_err read_page(struct raftfs *fs, uint64_t ino, uint64_t cookie,
 		cookie = call.reply->value;
 		call_fini(&call);
 	}
-	if (err == RFS_ERR_OK)
-		err = fill_page(call.reply, page);
-	if (err == RFS_ERR_OK)
-		call.reply = NULL; /* the page's now */
-	call_fini(&call);
-	return err;
+	return end_page(&call, err, page);
 }
 
 enum rfs_err raftfs_readdir(struct raftfs *fs, uint64_t ino, uint64_t cookie,
@@ -192,14 +199,7 @@ enum rfs_err look_held_page(struct raftfs *fs, uint64_t dir, uint64_t hold,
 	call.request.count = LOOK_PAGE_ENTRIES;
 	call.request.flags = DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS;
 	call.request.terms_of_hold = hold;
-	enum rfs_err err = session_run(fs, &call);
-
-	if (err == RFS_ERR_OK)
-		err = fill_page(call.reply, page);
-	if (err == RFS_ERR_OK)
-		call.reply = NULL; /* the page's now */
-	call_fini(&call);
-	return err;
+	return end_page(&call, session_run(fs, &call), page);
 }
 
 bool look_ahead_begin(struct raftfs *fs, uint64_t dir, uint64_t cookie,

@@ -34,14 +34,7 @@ static void ask(struct round *round, struct listing_entry *dir)
 	struct call *call = &round->calls[round->count];
 
 	dir->was_asked_ahead = true;
-	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
-	call->takes_busy = true;
-	call->request.ino = dir->attr.ino;
-	call->request.count = PAGE_NAMES;
-	call->request.flags = DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS |
-			      DISTRIBUTED_FS__READDIR_FLAG__READDIR_AHEAD;
-	if (session_begin(round->fs, call) != RFS_ERR_OK) {
-		call_fini(call);
+	if (!look_ahead_begin(round->fs, dir->attr.ino, 0, PAGE_NAMES, call)) {
 		round->looks_left = 0;
 		return;
 	}

@@ -148,8 +148,7 @@ RFS_MUST_USE enum rfs_err cache_next_data(struct cache *cache,
 					  uint64_t offset,
 					  struct raftfs_stretch *next);
 
-/* What the cache knows about the answer to a question that a program may ask.
- */
+/* The cache's state for one question that a program may ask about an inode. */
 struct cache_prospect {
 	/* The inode's attributes are proven, and do not answer the question.
 	 * The other fields are 0 unless this is true. */

@@ -58,7 +58,7 @@ size_t appetite_round(const struct appetite *appetite);
 /* Reports how many inodes a round has examined, and how many it has fetched. */
 void appetite_spend(struct appetite *appetite, size_t looked, size_t fetched);
 
-/* What one round may bring, so that it does not occupy a slow link for long. */
+/* The limit of bytes for one round, which keeps a slow link responsive. */
 struct appetite_link {
 	size_t bytes; /* 0 before the first round */
 };

@@ -24,7 +24,7 @@
 /* A further snapshot replaces the one with the oldest confirmation. */
 #define SNAPSHOT_TRUST_MAX 64u
 
-/* What one reply says about an earlier tree. */
+/* The facts that one reply gives about an earlier tree. */
 struct snapshot_trust_word {
 	uint64_t tag;
 	/* Tells the snapshot from all others that have had this tag. It is 0 if

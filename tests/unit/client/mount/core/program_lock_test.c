@@ -1,4 +1,4 @@
-/* What opens of executable files cost, and when a mount gives up (rule F54). */
+/* Rule F54: the cost of opening executable files, and when a mount gives up. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
