@@ -50,13 +50,14 @@ for kind in "${KINDS[@]}"; do
 	costs_below $((FILES / 4)) du -s "$t" && diff -r "$W/source" "$t"
 	ok "$kind: the first walk asks for directories, not for files" $?
 done
-sleep 1.1 # every confirmation ends
+# Confirmations, and the lease of a node, are renewed by time. So on a busy host a slow attempt costs more reads, and
+# is repeated. Without the cache, each attempt costs one read for each file, or more.
+unconfirmed() { sleep 1.1 && "$@"; } # command...
 for kind in "${KINDS[@]}"; do
-	costs_below 20 stat_all "$W/$kind/.raftfs/snapshots/s/t"
+	wait_until 30 unconfirmed costs_below 20 stat_all "$W/$kind/.raftfs/snapshots/s/t"
 	ok "$kind: one request confirms all that is cached" $?
 done
-# On a busy host, an attempt spans several confirmations. Without the cache, each costs over 600 reads.
-wait_until 10 costs_below 20 stat "$W/plain/.raftfs/snapshots/s/t"/d?/f*
+wait_until 30 costs_below 20 stat "$W/plain/.raftfs/snapshots/s/t"/d?/f*
 ok "on a node, the path to a snapshot is cached too" $?
 
 # Of several attempts, one is not cut by the end of a confirmation.
