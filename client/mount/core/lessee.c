@@ -92,7 +92,8 @@ static void want(struct lessee *lessee, const struct lessee_look *look,
 		memset(block->wanted, 0xff, sizeof(block->wanted));
 	lessee->wants = true;
 	lessee->want_count++;
-	lessee->wants_block |= block->recalled_ino == 0 && !lessee->singly;
+	lessee->wants_block |= block->recalled_ino == 0 && !lessee->singly &&
+			       !lessee_any(block->asked);
 }
 
 static const struct lessee_slot *slot_of(const struct lessee *lessee,
@@ -125,6 +126,11 @@ static bool is_settled(const struct lessee_look *look, struct lessee_seen *seen)
 	return false;
 }
 
+void lessee_note_held(struct lessee *lessee, int64_t now_ns)
+{
+	lessee->held_until_ns = now_ns + 2 * LEASES_TIMEOUT_NS;
+}
+
 bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		struct lessee_seen *seen)
 {
@@ -145,7 +151,7 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 	seen->version = look->version;
 	lessee_use(lessee, look->now_ns);
 	if (look->version == 0)
-		lessee->held_until_ns = look->now_ns + 2 * LEASES_TIMEOUT_NS;
+		lessee_note_held(lessee, look->now_ns);
 	if (!is_made || look->version == 0)
 		want(lessee, look, seen);
 	return is_settled(look, seen) || look->version == 0;

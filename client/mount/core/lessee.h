@@ -176,8 +176,8 @@ struct lessee {
 	/* Counts the reads of attributes that found their inode without a
 	 * lease, since the last LESSEE_ASK. */
 	uint32_t want_count;
-	bool wants_block;
-	bool is_idle; /* all inodes but the open ones have been returned */
+	bool wants_block; /* a whole block is wanted for the first time */
+	bool is_idle;	  /* all inodes but the open ones have been returned */
 
 	/* `granted` has the inode ranges that the cluster granted at the last
 	 * LESSEE_ASK. The mount must still confirm them by a LESSEE_CHECK.
@@ -331,6 +331,9 @@ void lessee_change_end(struct lessee *lessee, uint64_t hash, uint64_t index);
  * contain any change since the last delegation ended. is_last: the batch has
  * ended its delegation. */
 void lessee_sent_batch(struct lessee *lessee, uint64_t index, bool is_last);
+/* Reports that a program works under a directory delegation. The mount then
+ * asks for leases less often. */
+void lessee_note_held(struct lessee *lessee, int64_t now_ns);
 
 /* Call these around a change of names, beginning before its names are looked
  * up. Pass the result of the first function to the second. */

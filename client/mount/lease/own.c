@@ -43,11 +43,14 @@ void own_after_command(struct leases *leases, const struct call *call)
 	const uint64_t index =
 		call->reply != NULL ? call->reply->raft_index : 0;
 	const bool is_batch = call->request.op == OP(BATCH);
+	const bool is_loose = request_joined_hold(&call->request) != 0;
 
 	if (!is_batch && !file_op_has(call->request.op, FILE_OP_CHANGES_INODE))
 		return;
 	leases_lock(leases);
-	if (is_batch || request_joined_hold(&call->request) != 0)
+	if (is_loose)
+		lessee_note_held(leases->lessee, clock_boot_ns());
+	if (is_batch || is_loose)
 		lessee_sent_batch(
 			leases->lessee, index,
 			is_batch && call->err == RFS_ERR_OK &&

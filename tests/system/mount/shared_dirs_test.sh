@@ -26,10 +26,12 @@ before=$(entries 'hold directory')
 work unnamed "$W"/m{1,2}/unnamed && [ "$(entries 'hold directory')" = "$before" ]
 ok "O_TMPFILE takes no delegation" $?
 
-before=$(entries ' write ')
+before=$(entries ' write ') leases=$(entries ' lease, ') began_s=$SECONDS
 work both "$W"/m{1,2}/both && [ "$(entries 'gains a new file')" -gt 0 ] &&
 	[ $(($(entries ' write ') - before)) -lt 300 ]
 ok "most files that two hosts make in one directory need no entry for their data" $?
+[ $(($(entries ' lease, ') - leases)) -le $((20 + 8 * (SECONDS - began_s))) ]
+ok "the hosts seldom ask for leases meanwhile" $?
 
 work races "$W"/m{1,2}/races
 ok "each name that both hosts want has one creator" $?

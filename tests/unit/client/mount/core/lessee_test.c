@@ -65,6 +65,19 @@ static void an_inode_that_was_not_asked_for_is_not_adopted(void **state)
 	assert_int_equal(lend(1), 0);
 }
 
+static void work_under_a_delegation_asks_once_a_second(void **state)
+{
+	(void)state;
+	test_lessee_begin(true);
+	lease(FILE_INO);
+	lessee_note_held(lessee, now_ns);
+	lease(FILE_INO + 1);
+	assert_int_equal(lend(FILE_INO + 1), 0);
+	now_ns += NS_PER_SEC;
+	settle();
+	assert_true(lend(FILE_INO + 1) > 0);
+}
+
 static void a_remote_client_asks_for_single_inodes(void **state)
 {
 	(void)state;
@@ -741,6 +754,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(only_a_checked_grant_is_lent),
 		TEST(an_inode_that_was_not_asked_for_is_not_adopted),
+		TEST(work_under_a_delegation_asks_once_a_second),
 		TEST(a_remote_client_asks_for_single_inodes),
 		TEST(the_past_is_not_asked_for),
 		TEST(asks_are_spaced_unless_a_program_waits),
