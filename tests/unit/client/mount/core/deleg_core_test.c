@@ -1138,6 +1138,17 @@ static void a_turn_that_no_change_awaits_ends_the_delegation(void **state)
 	hear(scene, RFS_ERR_OK);
 }
 
+static void the_reader_of_a_finished_job_needs_no_turn(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(set_mode_of(scene, DIR), DELEG_CORE_DONE);
+	scene->now.raw_ns += 60 * NS_PER_MS;
+	deleg_core_recalled(&scene->core, scene->now, &readers);
+	assert_int_equal(scene->core.state, DELEG_CORE_ENDING);
+}
+
 static void a_turn_without_an_answer_ends_the_delegation(void **state)
 {
 	struct scene *scene = *state;
@@ -1344,6 +1355,7 @@ int main(void)
 		TEST(readers_now_and_then_do_not_end_a_delegation),
 		TEST(a_steady_reader_ends_it_after_four_turns),
 		TEST(a_turn_that_no_change_awaits_ends_the_delegation),
+		TEST(the_reader_of_a_finished_job_needs_no_turn),
 		TEST(a_turn_without_an_answer_ends_the_delegation),
 		TEST(a_create_carries_the_changes_of_the_file_before),
 		TEST(a_removal_outside_may_concern_a_loose_file),
