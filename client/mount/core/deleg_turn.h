@@ -25,8 +25,7 @@
 #define DELEG_TURN_FIRST_NS (16 * NS_PER_MS)
 #define DELEG_TURN_LAST_NS  (128 * NS_PER_MS)
 /* A mount that has made no change for this time is not busy. It returns the
- * delegation, so that the readers can take leases. Until then, a reader of a
- * finished tree has a third of its speed. */
+ * delegation, so that the readers can take leases. */
 #define DELEG_TURN_IDLE_NS (50 * NS_PER_MS)
 
 enum deleg_turn_state {
